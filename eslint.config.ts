@@ -248,7 +248,7 @@ const config: Linter.Config[] = [
     ignores: [
       'agent/node/peers/peers.ts',
       'agent/cli/members/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts',
-      'agent/core/health/readers/peer-logins.ts',
+      'agent/core/tool-output/peer-logins.ts',
     ],
     rules: { 'local/no-own-ssh': 'error' },
   },

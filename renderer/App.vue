@@ -15,7 +15,7 @@ import NeedsRoot from './demo/NeedsRoot.vue';
 import FirewallTrial from './firewall/FirewallTrial.vue';
 import NewLoginBar from './hosts/NewLoginBar.vue';
 import UnaskedNodes from './hosts/UnaskedNodes.vue';
-import MarkBar from './marks/MarkBar.vue';
+import MarkBar from './color-and-read-only/MarkBar.vue';
 import Overlays from './palette/Overlays.vue';
 import OperationsBar from './operation/OperationsBar.vue';
 import RollingBar from './rolling/RollingBar.vue';

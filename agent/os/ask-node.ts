@@ -1,10 +1,10 @@
 /** Puts the questions of a check-up to one node, and compares its clock with this machine's. The app and `pvecm doctor` use it. */
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
-import { askScript, readSections, type Question } from '../core/health/readers/sections.ts';
+import { askScript, readSections, type Question } from '../core/tool-output/sections.ts';
 import { withinOr } from './wait.ts';
 import { err, messageOf, ok, type Result } from '../core/result.ts';
-import { QUESTION_S, type NodeAnswers } from '../core/inspect/checkup/questions.ts';
+import { QUESTION_S, type NodeAnswers } from '../core/read-host/full-check/questions.ts';
 
 /** A script that runs as root on the node. */
 export interface OpenScript {

@@ -5,7 +5,7 @@ import {
   readLoadCounters,
   type LoadCounters,
   type MachineLoad,
-} from '../core/health/readers/machine-questions.ts';
+} from '../core/tool-output/machine-questions.ts';
 import { readFileOrNull } from './durable-file.ts';
 
 const EVERY_MS = 5_000;

@@ -32,7 +32,7 @@ import type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 import type { Standby } from '../node/standby.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import type { RemovalRequest } from '../changes/remove/remove-node.ts';
-import type { MachineLoad } from '../core/health/readers/machine-questions.ts';
+import type { MachineLoad } from '../core/tool-output/machine-questions.ts';
 import type { NetworkAddress } from '../os/network-addresses.ts';
 import type { ArmedWatchdog } from '../core/health/cluster/facts.ts';
 import type { SetAsideSummary } from '../core/health/set-aside.ts';

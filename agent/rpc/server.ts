@@ -55,7 +55,7 @@ import { thisNode } from '../node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import { throwIfCancelled, type Watcher } from '../core/procedure.ts';
 import { checkGate, checkLocalFileSystem } from '../changes/check-gate.ts';
-import { keepCheckup } from '../inspect/checkup/last-checkup.ts';
+import { keepCheckup } from '../inspect/full-check/last-checkup.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
 import { readEvents } from '../os/event-log.ts';

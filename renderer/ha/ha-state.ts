@@ -1,6 +1,6 @@
 /** Polls the state of HA while the page shows it. */
 import { onBeforeUnmount, onMounted, shallowRef, watch, type ShallowRef } from 'vue';
-import { listSetupGaps } from '../../agent/core/health/checkup/ha-setup.ts';
+import { listSetupGaps } from '../../agent/core/health/full-check/ha-setup.ts';
 import type { HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CircleCheck } from '@lucide/vue';
 import { computed } from 'vue';
-import { findingOfCheck } from '../../agent/core/health/check.ts';
+import { findingOfCheck } from '../../agent/core/health/precheck.ts';
 import type { Check } from '../../electron/host/api.ts';
 import FindingList from './FindingList.vue';
 import Fold from '../ui/Fold.vue';

@@ -9,7 +9,7 @@ import {
   TriangleAlert,
 } from '@lucide/vue';
 import { computed, onScopeDispose, ref, watch, watchEffect } from 'vue';
-import { uncheckedWords } from '../../agent/core/health/checkup/checkup.ts';
+import { uncheckedWords } from '../../agent/core/health/full-check/checkup.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { onAsked } from '../routing/route.ts';

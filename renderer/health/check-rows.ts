@@ -1,6 +1,6 @@
 /** The six checks as the rows of their panel. Pure. */
 import { counted } from '../../agent/core/counted.ts';
-import type { Check } from '../../agent/core/health/checks/check.ts';
+import type { Check } from '../../agent/core/health/checks/answers.ts';
 import { CHECK_TITLES, type CheckId } from '../../agent/core/health/finding.ts';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { findGuest, nameGuests, nameOf } from '../words/guest-facts.ts';

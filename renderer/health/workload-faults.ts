@@ -1,6 +1,6 @@
 /** The workloads that run twice or are down, and the nodes that will be reset, as the checks report them. Pure. */
 import { isOrAre } from '../../agent/core/counted.ts';
-import { listFindings } from '../../agent/core/health/checks/check.ts';
+import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { findGuest, runs } from '../words/guest-facts.ts';

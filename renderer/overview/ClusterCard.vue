@@ -8,7 +8,7 @@ import { describeAlarm } from '../health/alarm-sentence.ts';
 import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';
-import { nodeFacts } from '../ring/node-facts.ts';
+import { nodeFacts } from '../diagram/node-facts.ts';
 import { needsRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';

@@ -14,7 +14,7 @@ import { nameOf } from '../words/guest-facts.ts';
 import { guestEntries } from '../guests/guest-menu.ts';
 import { useGuests } from '../stores/guests.ts';
 import { hostEntries } from '../hosts/host-menu.ts';
-import { markEntries } from '../marks/mark-menu.ts';
+import { markEntries } from '../color-and-read-only/mark-menu.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { isAddress, parseAddress } from '../routing/address.ts';
 import { goTo } from '../routing/route.ts';

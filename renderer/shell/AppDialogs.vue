@@ -10,7 +10,7 @@ import OtherNodesDialog from '../hosts/OtherNodesDialog.vue';
 import RemoveHostDialog from '../hosts/RemoveHostDialog.vue';
 import UninstallAgentDialog from '../hosts/UninstallAgentDialog.vue';
 import CreateDialog from '../join/CreateDialog.vue';
-import MarkDialog from '../marks/MarkDialog.vue';
+import MarkDialog from '../color-and-read-only/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import CaptureDialog from '../captures/CaptureDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';

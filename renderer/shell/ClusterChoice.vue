@@ -2,7 +2,7 @@
 import { Camera, ChevronsUpDown } from '@lucide/vue';
 import { computed } from 'vue';
 import { silentSince } from '../connection/freshness.ts';
-import { markEntries } from '../marks/mark-menu.ts';
+import { markEntries } from '../color-and-read-only/mark-menu.ts';
 import { captureOf } from '../routing/address.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';

@@ -3,7 +3,7 @@ import { CircleQuestionMark, LogOut, Search } from '@lucide/vue';
 import { computed } from 'vue';
 import { hasLogin, logOut } from '../connection/transport.ts';
 import { narrow } from '../design/environment.ts';
-import MarkFrame from '../marks/MarkFrame.vue';
+import MarkFrame from '../color-and-read-only/MarkFrame.vue';
 import { helpOpen, openPalette, toggleHelp } from '../routing/overlays.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
 import { route, screenLinks, type Screen } from '../routing/route.ts';

@@ -4,7 +4,7 @@ import { computed, useTemplateRef, watch } from 'vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView, Incident } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
-import ClusterDiagram from '../ring/ClusterDiagram.vue';
+import ClusterDiagram from '../diagram/ClusterDiagram.vue';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';

@@ -1,7 +1,7 @@
 /** Turns the state of a ring in an incident into the parts of the diagram. Pure. */
 import type { RingState } from '../../electron/host/api.ts';
-import type { LinkState, NodeState } from '../ring/parts.ts';
-import { listPorts, type Port } from '../ring/ports.ts';
+import type { LinkState, NodeState } from '../diagram/parts.ts';
+import { listPorts, type Port } from '../diagram/ports.ts';
 import { linkNames, linksToBlame } from '../words/member-links.ts';
 
 export interface PastRing {

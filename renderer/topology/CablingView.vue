@@ -2,7 +2,7 @@
 import { EthernetPort } from '@lucide/vue';
 import { computed, onBeforeUnmount, onMounted, ref, useTemplateRef } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { linkColor } from '../ring/link-color.ts';
+import { linkColor } from '../diagram/link-color.ts';
 import Name from '../ui/Name.vue';
 import { steady } from '../ui/steady.ts';
 import { layOutCabling } from './cabling-layout.ts';

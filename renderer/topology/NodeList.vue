@@ -6,7 +6,7 @@ import EmptyState from '../ui/EmptyState.vue';
 import SearchField from '../ui/SearchField.vue';
 import SortableHead, { type Column, type Order } from '../ui/SortableHead.vue';
 import NodeRow from './NodeRow.vue';
-import { matching, sorted, type NodeFacts, type SortKey } from '../ring/node-facts.ts';
+import { matching, sorted, type NodeFacts, type SortKey } from '../diagram/node-facts.ts';
 
 const { nodes, selected, failing } = defineProps<{
   nodes: readonly NodeFacts[];

@@ -4,7 +4,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 import NodeMark from './NodeMark.vue';
 import { partsOf } from './islands.ts';
-import type { NodeFacts } from '../ring/node-facts.ts';
+import type { NodeFacts } from '../diagram/node-facts.ts';
 
 /** All nodes as small marks; those of each part of a divided cluster are together. */
 const { cluster, nodes } = defineProps<{

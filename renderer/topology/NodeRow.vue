@@ -3,8 +3,8 @@ import Name from '../ui/Name.vue';
 import RowMenuButton from '../ui/RowMenuButton.vue';
 import type { Tone } from '../words/host-words.ts';
 import { latency } from '../words/time.ts';
-import DownWords from '../ring/DownWords.vue';
-import type { NodeFacts } from '../ring/node-facts.ts';
+import DownWords from '../diagram/DownWords.vue';
+import type { NodeFacts } from '../diagram/node-facts.ts';
 
 /** One node of the list. `node` stays the same object while nothing changes, so that the row is left alone. */
 defineProps<{ node: NodeFacts; selected: boolean; failing: boolean }>();

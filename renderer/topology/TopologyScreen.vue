@@ -55,7 +55,7 @@ import { useArrivals } from './arrivals.ts';
 import { addNodeEntries, clusterEntries } from './cluster-menu.ts';
 import { linkEntries } from './link-menu.ts';
 import { brokenIn } from '../words/member-links.ts';
-import { keepSame, nodeFacts, type NodeFacts } from '../ring/node-facts.ts';
+import { keepSame, nodeFacts, type NodeFacts } from '../diagram/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { useTopologyView } from './view-choice.ts';
 import { failLink, toggleFailed, whatIf } from './what-if.ts';

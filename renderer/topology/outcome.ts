@@ -1,6 +1,6 @@
 /** Says what would happen if nodes, a link or hardware failed now. Pure. */
 import { listNames } from '../../agent/core/conf/named-node.ts';
-import { listFindings } from '../../agent/core/health/checks/check.ts';
+import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
 import { describeStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 import {

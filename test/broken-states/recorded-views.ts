@@ -1,12 +1,12 @@
 /** The app's state for the recorded real clusters, for tests of the page. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { listFindings } from '../../agent/core/health/checks/check.ts';
+import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
 import { hostReportOf } from '../../electron/host/fleet/host-report.ts';
-import { adoptedCluster } from '../../electron/host/inspect/adopted-cluster.ts';
-import { toReading } from '../../electron/host/inspect/host-reading.ts';
+import { adoptedCluster } from '../../electron/host/read-host/adopted-cluster.ts';
+import { toReading } from '../../electron/host/read-host/host-reading.ts';
 import { withCapabilities } from '../e2e/invented-clusters.ts';
 import type { ClusterType } from './cluster.ts';
 import { loadRecordings, type Phase, type Recording } from './recording.ts';

@@ -1,6 +1,6 @@
 /** The health check of an invented cluster, whose nodes cannot be examined. */
-import { withFindings } from '../../agent/core/health/checkup/checkup.ts';
-import { listFindings } from '../../agent/core/health/checks/check.ts';
+import { withFindings } from '../../agent/core/health/full-check/checkup.ts';
+import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterCheckup, ClusterView } from '../../electron/host/api.ts';
 import { withCheckup } from '../../electron/host/fleet/cluster-view.ts';

@@ -4,7 +4,7 @@ import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import type { ClusterView, FirewallState, GuestView, HostView } from '../../electron/host/api.ts';
 import { describeAlarm } from '../../renderer/health/alarm-sentence.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
-import { nodeFacts } from '../../renderer/ring/node-facts.ts';
+import { nodeFacts } from '../../renderer/diagram/node-facts.ts';
 import { centreWords, partsOf } from '../../renderer/topology/islands.ts';
 import { survivals } from '../../renderer/topology/outcome.ts';
 import { withoutSilentNodes } from '../../renderer/words/cluster-words.ts';

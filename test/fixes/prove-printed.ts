@@ -1,7 +1,7 @@
 /** Proves the fixes of findings that the status of the app does not show: those of `pvecm doctor` and of the network test. */
 import assert from 'node:assert/strict';
 import { entryOf } from '../../agent/core/health/faults/catalogue.ts';
-import type { Checkup } from '../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../agent/core/health/full-check/checkup.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
 import { until } from '../../agent/os/wait.ts';
 import type { Proof } from './proof.ts';

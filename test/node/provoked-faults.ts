@@ -1,6 +1,6 @@
 /** Provokes faults on the nodes of a lab, and looks for their findings in a check-up. */
 import assert from 'node:assert/strict';
-import type { Checkup } from '../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../agent/core/health/full-check/checkup.ts';
 import type { Severity } from '../../agent/core/health/finding.ts';
 
 /** Shell command: the node drops the incoming packets that match. */

@@ -1,6 +1,6 @@
 /** The app's command reads real bonds and VLANs, which the kernel of the other tests lacks. The second member of the bond is a veth. */
 import assert from 'node:assert/strict';
-import { CABLING_SHELL, readCabling } from '../../agent/core/health/readers/read-cabling.ts';
+import { CABLING_SHELL, readCabling } from '../../agent/core/read-host/observation/read-cabling.ts';
 import { findCablingFaults } from '../../agent/core/health/faults/cabling.ts';
 import { flattenDevices, type Device } from '../../agent/core/health/topology/cabling.ts';
 import { quote } from '../../agent/core/shell-word.ts';

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineStatus } from '../../agent/core/engine/engine.ts';
-import type { Checkup } from '../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../agent/core/health/full-check/checkup.ts';
 import type { HaState } from '../../agent/core/pacemaker/ha-state.ts';
 import { nodeNamespace, switchNamespace } from '../../electron/lab/namespace/network.ts';
 import { labPaths, needState } from '../../electron/lab/state.ts';

@@ -10,7 +10,7 @@ import { expectVotes } from '../../changes/engine/expect-votes.ts';
 import { installProcedure } from '../../node/packages/install.ts';
 import type { Verdict } from '../../core/health/verdict.ts';
 import type { ArmedWatchdog } from '../../core/health/cluster/facts.ts';
-import type { LastCheckup } from '../../inspect/checkup/last-checkup.ts';
+import type { LastCheckup } from '../../inspect/full-check/last-checkup.ts';
 import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
 import { isMajority } from '../../core/quorum/majority.ts';
 import { WHO_WINS_LATER } from '../../core/quorum/tree-votes.ts';

@@ -8,7 +8,7 @@ import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';
 import type { Finding } from '../../core/health/finding.ts';
 import { verdictOf, type Verdict } from '../../core/health/verdict.ts';
-import { lastCheckup, type LastCheckup } from '../../inspect/checkup/last-checkup.ts';
+import { lastCheckup, type LastCheckup } from '../../inspect/full-check/last-checkup.ts';
 import type { Node } from '../../node/node.ts';
 import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';
 import { readStandby } from '../../node/standby.ts';

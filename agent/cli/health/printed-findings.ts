@@ -1,6 +1,6 @@
 /** Gives findings the fields and values that programs read from the `--json` of `pvecm status`, `doctor`, `probe` and `may-stop`. */
 import { worstFirst, type Finding } from '../../core/health/finding.ts';
-import type { Check } from '../../core/health/checks/check.ts';
+import type { Check } from '../../core/health/checks/answers.ts';
 import type { NetworkFinding } from '../../core/health/network/rules.ts';
 import type { StopAnswer } from '../../core/may-stop/may-stop.ts';
 

@@ -1,7 +1,7 @@
 /** `pvecm doctor`: examines all nodes, and prints what is wrong, the worst first. */
 import type { Command } from 'commander';
 import { listed } from '../../core/conf/named-node.ts';
-import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/checkup/checkup.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/full-check/checkup.ts';
 import { NOT_LASTING, type Finding } from '../../core/health/finding.ts';
 import { messageOf } from '../../core/result.ts';
 import { inLines } from '../../core/visible-text.ts';

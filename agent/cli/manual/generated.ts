@@ -10,7 +10,7 @@ import { JOB_TABLE } from '../../core/guests/conf/tables/job-table.ts';
 import { STORAGE_TABLE } from '../../core/guests/conf/tables/storage-table.ts';
 import type { Handling, Table } from '../../core/guests/conf/tables/table.ts';
 import { SET_ASIDE_FORMAT } from '../../changes/set-aside/record.ts';
-import { CHECKUP_FORMAT } from '../../inspect/checkup/last-checkup.ts';
+import { CHECKUP_FORMAT } from '../../inspect/full-check/last-checkup.ts';
 import { MAX_AGE_MS, MAX_BYTES } from '../../pmxcfs/history/archive.ts';
 import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
 import { GENERATION } from '../../core/replica/messages.ts';

@@ -1,9 +1,9 @@
 /** Decides whether a fix has worked: its finding is gone, and its check passes. Repair and "Check again" share this. Pure. */
 import { listed } from '../conf/named-node.ts';
-import type { CheckResult } from './checks/check.ts';
+import type { CheckResult } from './checks/answers.ts';
 import { HA_FAILED } from './checks/ha-faults.ts';
-import type { Checkup } from './checkup/checkup.ts';
-import { UNCHECKED_SUBJECTS } from './checkup/unchecked.ts';
+import type { Checkup } from './full-check/checkup.ts';
+import { UNCHECKED_SUBJECTS } from './full-check/unchecked.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { entryOf } from './faults/catalogue.ts';
 import { toFixTarget, withEffects, type Finding, type FixTarget } from './finding.ts';

@@ -1,7 +1,7 @@
 /** Finds the workloads that should be running after an operation and are not, each with the reason and the next step. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
-import type { CheckResult } from './checks/check.ts';
+import type { CheckResult } from './checks/answers.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { findPacemaker } from './cluster/pacemaker.ts';
 import { findPacemakerStatus } from './cluster/workloads.ts';

@@ -3,7 +3,7 @@
  * `pvecm status` all derive from it, so that they cannot disagree. Pure.
  */
 import { counted } from '../counted.ts';
-import { buildChecks, listFindings, type Check } from './checks/check.ts';
+import { buildChecks, listFindings, type Check } from './checks/answers.ts';
 import { rateMembership, isWorse, type Membership } from './checks/membership.ts';
 import type { ReportedFacts } from './cluster/facts.ts';
 import { withEntry, entryOf, isInHeadline } from './faults/catalogue.ts';

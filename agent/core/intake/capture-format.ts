@@ -1,4 +1,4 @@
-/** What the page and the back end both know of a capture file. electron/host/inspect/capture-file.ts reads it. Pure. */
+/** What the page and the back end both know of a capture file. electron/host/read-host/capture-file.ts reads it. Pure. */
 
 export const CAPTURE_HEADER = 'ringmaster-capture';
 export const MAX_CAPTURE_BYTES = 16 * 2 ** 20;

@@ -2,7 +2,7 @@
 import type { Element } from '@xmldom/xmldom';
 import { plainAddress } from '../conf/address.ts';
 import type { CibOptions, NodeStandby } from '../health/observation/observation.ts';
-import { ifExists } from '../health/readers/sections.ts';
+import { ifExists } from '../tool-output/sections.ts';
 import { quote } from '../shell-word.ts';
 import { isFencingEnabled } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';

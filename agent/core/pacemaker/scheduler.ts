@@ -8,7 +8,7 @@ import type {
   SchedulerForecast,
   Transition,
 } from '../health/observation/pacemaker-facts.ts';
-import { NO_FILE } from '../health/readers/sections.ts';
+import { NO_FILE } from '../tool-output/sections.ts';
 import { quote } from '../shell-word.ts';
 
 /**

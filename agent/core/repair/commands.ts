@@ -14,7 +14,7 @@ import { isRunning, UNITS } from './host.ts';
 import { listNodes, withoutNodes } from './roster.ts';
 import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
-import { COPY_DATABASE, PVE_DATABASE } from '../health/readers/pve-database.ts';
+import { COPY_DATABASE, PVE_DATABASE } from '../tool-output/pve-database.ts';
 import type { CommandContext } from './command-context.ts';
 import { formatRejoin } from './split-brain/hold-commands.ts';
 import { withGuard } from './undo.ts';

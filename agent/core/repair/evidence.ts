@@ -2,7 +2,7 @@
 import type { Dialect } from '../conf/index.ts';
 import type { Assessment } from '../health/cluster/assess.ts';
 import type { ObservedHost } from '../health/cluster/identify.ts';
-import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
+import type { InterfaceAddress } from '../tool-output/machine-questions.ts';
 import type { CopyReport } from '../replica/copy-report.ts';
 import type { NetworkEvidence } from '../health/link-causes/evidence.ts';
 

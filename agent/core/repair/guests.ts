@@ -1,5 +1,5 @@
 /** The guests of Proxmox VE, as a repair needs them. */
-import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
+import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import { quote } from '../shell-word.ts';
 import type { RepairHost } from './evidence.ts';
 import { guestsOf } from './host.ts';

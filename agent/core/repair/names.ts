@@ -2,7 +2,7 @@
 import { familyOf, plainAddress, specialOf } from '../conf/address.ts';
 import { editHostsFile, hasAddress, hasName, parseHostsFile } from '../conf/hosts-file.ts';
 import { isHostName } from '../conf/index.ts';
-import { runtimeMembers } from '../health/readers/read-cmap.ts';
+import { runtimeMembers } from '../tool-output/read-cmap.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, ownsAddress, loadedKeysOf } from './host.ts';

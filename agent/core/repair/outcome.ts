@@ -1,7 +1,7 @@
 /** Decides from the checks of a fresh assessment whether a repair has succeeded. */
 import { hideInlineKey } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
-import type { Answer, CheckResult } from '../health/checks/check.ts';
+import type { Answer, CheckResult } from '../health/checks/answers.ts';
 import type { Assessment } from '../health/cluster/assess.ts';
 import { withEffects, type CheckId, type Finding } from '../health/finding.ts';
 import { listUnwatched } from '../health/fix-outcome.ts';

@@ -2,7 +2,7 @@
 import { listReporters } from '../health/cluster/identify.ts';
 import { rankPartitions } from '../health/cluster/partitions.ts';
 import { formatForceStop, listResourceStops, listUnmanaged } from '../health/faults/split-copies.ts';
-import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
+import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
 import { isIn, isRunning, isQuorate, memberIdsOf, guestsOf, nameOf, hasMember, engineOf } from './host.ts';

@@ -10,7 +10,7 @@ import { DISK_FILE } from './file-causes.ts';
 import { formatGuestStops } from './guests.ts';
 import { isRunning, UNITS } from './host.ts';
 import type { Member } from './roster.ts';
-import { PVE_DATABASE } from '../health/readers/pve-database.ts';
+import { PVE_DATABASE } from '../tool-output/pve-database.ts';
 import { commandOn, stepOn, type Step, type Task } from './step.ts';
 import { listConflictingGuests, findReference, type Stray } from './strays.ts';
 

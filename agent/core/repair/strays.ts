@@ -6,7 +6,7 @@ import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import { describeStray, roleOf, type StrayRole } from '../health/cluster/identify.ts';
 import { absent } from '../health/observation/observation.ts';
-import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
+import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
 import { isRunning, sharedConfOf, diskConfOf, isQuorate, guestsOf, resourcesOf, bootOf, isInstalled } from './host.ts';

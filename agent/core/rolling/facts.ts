@@ -2,7 +2,7 @@
  * The facts from which a rolling update or reboot is planned and led. They are the same on every kind of cluster. One look gives the
  * cheap ones; the others are questions, which the plan and the run ask when their answer decides.
  */
-import type { Checkup } from '../health/checkup/checkup.ts';
+import type { Checkup } from '../health/full-check/checkup.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
 import type { NodeWork } from '../may-stop/gates/list.ts';
 import { err, type Result } from '../result.ts';

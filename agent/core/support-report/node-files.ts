@@ -1,6 +1,6 @@
 /** The files and the outputs of tools that a report takes from a node. Nothing else is read, and nothing is written there. */
-import { READ_STATS } from '../health/readers/read-cmap.ts';
-import { askScript, readSections, type Answers, type Question } from '../health/readers/sections.ts';
+import { READ_STATS } from '../tool-output/read-cmap.ts';
+import { askScript, readSections, type Answers, type Question } from '../tool-output/sections.ts';
 import { gunzipped } from '../intake/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';

@@ -1,5 +1,5 @@
 /** The POSIX shell that all scripts of this folder share, and the way in which they answer. */
-import { askScript, readSections, type Answers, type Question } from '../health/readers/sections.ts';
+import { askScript, readSections, type Answers, type Question } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** A look at the software of a node: versions, kernels, and the updates that its package lists offer. It changes nothing. */
 import type { Versions } from '../health/observation/on-demand.ts';
-import { textOf, type Answers } from '../health/readers/sections.ts';
+import { textOf, type Answers } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 import {
   answersOf,

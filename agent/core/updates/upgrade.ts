@@ -6,7 +6,7 @@
  * - `begun` has the boot id and the process id. It is made once, so an id never runs twice.
  * - `output` has all that was printed, `refusal` the lines of `judge`, and `ended` the exit code.
  */
-import type { Question, Answers } from '../health/readers/sections.ts';
+import type { Question, Answers } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 import { quote } from '../shell-word.ts';
 import {

@@ -1,5 +1,5 @@
 /** Checks whether a live migration can reach this node through the sockets that SSH forwards. */
-import { forbiddingSetting, forwardingScript, noForwardingWords } from '../../core/health/readers/ssh-forwarding.ts';
+import { forbiddingSetting, forwardingScript, noForwardingWords } from '../../core/tool-output/ssh-forwarding.ts';
 import { runProgram } from '../../os/run-program.ts';
 
 /** `source`: the node that would send the machine. Null also when sshd does not tell: the migration then finds out. */

@@ -2,7 +2,7 @@
  * Carries out the target's part of a migration: it makes room for the guest's disks, and confirms when everything has arrived.
  */
 import { dirname, join } from 'node:path';
-import { lacksOf } from '../../core/health/readers/vm-support.ts';
+import { lacksOf } from '../../core/tool-output/vm-support.ts';
 import { bootId } from '../../os/boot-id.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../core/result.ts';

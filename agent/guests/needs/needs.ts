@@ -1,6 +1,6 @@
 /** Lists what a guest needs of the node that is to run it: packages, storages and bridges. */
 import { existsSync } from 'node:fs';
-import { lacksOf, neededOn, preventsStart } from '../../core/health/readers/vm-support.ts';
+import { lacksOf, neededOn, preventsStart } from '../../core/tool-output/vm-support.ts';
 import { messageOf } from '../../core/result.ts';
 import { containerSettings } from '../../core/guests/conf/container-settings.ts';
 import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';

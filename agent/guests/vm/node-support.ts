@@ -13,7 +13,7 @@ import {
   type Lack,
   type VmNeeds,
   type VmSupport,
-} from '../../core/health/readers/vm-support.ts';
+} from '../../core/tool-output/vm-support.ts';
 import { listed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';

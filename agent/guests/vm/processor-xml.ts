@@ -1,5 +1,5 @@
 /** The processor in the definition of a virtual machine. Pure. */
-import { LEVELS, USUAL_LEVELS } from '../../core/health/readers/vm-support.ts';
+import { LEVELS, USUAL_LEVELS } from '../../core/tool-output/vm-support.ts';
 import type { VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { escaped } from './xml-text.ts';
 

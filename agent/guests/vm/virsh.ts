@@ -1,5 +1,5 @@
 /** Calls libvirt through virsh(1). */
-import type { VmNeeds } from '../../core/health/readers/vm-support.ts';
+import type { VmNeeds } from '../../core/tool-output/vm-support.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { domainName } from './domain-xml.ts';
 import { ensureLibvirt } from './libvirt-daemon.ts';

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { lacksOf, preventsStart } from '../../core/health/readers/vm-support.ts';
+import { lacksOf, preventsStart } from '../../core/tool-output/vm-support.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { AsksNode } from '../../os/layout.ts';

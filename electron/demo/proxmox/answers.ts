@@ -1,7 +1,7 @@
 /** Answers the questions of the observation, the health check and the repair for a simulated server. The app's own readers take it from there. Pure. */
 import { hash } from 'node:crypto';
-import { NO_FILE, type Answer } from '../../../agent/core/health/readers/sections.ts';
-import { NO_KEY } from '../../../agent/core/health/readers/machine-questions.ts';
+import { NO_FILE, type Answer } from '../../../agent/core/tool-output/sections.ts';
+import { NO_KEY } from '../../../agent/core/tool-output/machine-questions.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { answerForCorosync } from './corosync-answers.ts';
 import { answerForPve } from './pve-answers.ts';

@@ -1,6 +1,6 @@
 /** The Proxmox VE demo: a lab of four modeled servers in this process. It uses no file, port or program of this computer. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { Executed } from '../../host/ssh/connection.ts';
 import { AdoptedHistory } from '../../host/task-log/adopted-history.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';

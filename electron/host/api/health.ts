@@ -1,5 +1,5 @@
 /** Types for the health of a cluster: incidents and logs, the check-up, whether a node may stop, and the graphs of links. */
-import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../../agent/core/health/full-check/checkup.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import type { LinkSeries, LoadSeries } from '../../../agent/core/health/link-history/series.ts';
 import type { Explanation } from '../../../agent/core/incidents/incident.ts';

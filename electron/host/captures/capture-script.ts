@@ -4,16 +4,16 @@
  */
 import { machineScript, STORAGE_SCRIPT } from '../../../agent/core/conf/index.ts';
 import { HIDE_KEY_SED } from '../../../agent/core/conf/inline-key.ts';
-import { NO_FILE, type Question } from '../../../agent/core/health/readers/sections.ts';
-import { questionsFor, QUESTION_S } from '../../../agent/core/inspect/checkup/questions.ts';
-import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
+import { NO_FILE, type Question } from '../../../agent/core/tool-output/sections.ts';
+import { questionsFor, QUESTION_S } from '../../../agent/core/read-host/full-check/questions.ts';
+import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/read-host/observation/questions.ts';
 import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
 import { quote } from '../../../agent/core/shell-word.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
-import { listNetworkQuestions } from '../../../agent/core/inspect/checkup/network-questions.ts';
+import { listNetworkQuestions } from '../../../agent/core/read-host/full-check/network-questions.ts';
 import { listLookupQuestions, listStateQuestions } from '../drivers/repair/questions.ts';
-import { CAPTURE_VERSION, type CaptureGroup } from '../inspect/capture-file.ts';
+import { CAPTURE_VERSION, type CaptureGroup } from '../read-host/capture-file.ts';
 import { CAPTURE_SHELL } from '../node-scripts/scripts.ts';
 
 const REPAIR_QUESTION_S = 20;

@@ -12,8 +12,8 @@ import { checkCluster } from '../fleet/check-cluster.ts';
 import { Checkups } from '../fleet/checkups.ts';
 import { withCheckup } from '../fleet/cluster-view.ts';
 import { Fleet } from '../fleet/fleet.ts';
-import { describeEdits } from '../inspect/capture-checks.ts';
-import { UNNAMED_CLUSTER } from '../../../agent/core/inspect/partial/observe-excerpts.ts';
+import { describeEdits } from '../read-host/capture-checks.ts';
+import { UNNAMED_CLUSTER } from '../../../agent/core/read-host/partial/observe-excerpts.ts';
 import { readCaptureFiles, readPartial, type CaptureContents } from './read-files.ts';
 
 const MAX_OPEN = 8;

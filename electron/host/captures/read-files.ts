@@ -1,13 +1,13 @@
 /** Reads the files that the page sends for a capture. They are untrusted, so they are recognized here again. */
 import { gunzipSync } from 'node:zlib';
-import { observeExcerpts } from '../../../agent/core/inspect/partial/observe-excerpts.ts';
+import { observeExcerpts } from '../../../agent/core/read-host/partial/observe-excerpts.ts';
 import { CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/core/intake/capture-format.ts';
 import { readExcerpts, type NamedText } from '../../../agent/core/intake/reports.ts';
 import { FileSorter } from '../../../agent/core/intake/sort-files.ts';
 import { damaged, Unpacker } from '../../../agent/core/intake/unpack.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
 import type { CaptureFile, PartialView } from '../api.ts';
-import { parseCaptureFiles, type NodeCapture } from '../inspect/capture-file.ts';
+import { parseCaptureFiles, type NodeCapture } from '../read-host/capture-file.ts';
 
 export interface CaptureContents {
   readonly nodes: readonly NodeCapture[];

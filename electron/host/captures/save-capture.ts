@@ -7,7 +7,7 @@ import { reportName } from '../../../agent/core/support-report/collect.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
-import { CAPTURE_VERSION, formatLastSections } from '../inspect/capture-file.ts';
+import { CAPTURE_VERSION, formatLastSections } from '../read-host/capture-file.ts';
 import { formatCaptureScript } from './capture-script.ts';
 
 /** On a node where everything hangs, each question takes its whole time limit. */

@@ -8,7 +8,7 @@ import {
 import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
 import { RESTART_PMXCFS } from '../../../agent/core/health/faults/pmxcfs.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
-import { listFindings } from '../../../agent/core/health/checks/check.ts';
+import { listFindings } from '../../../agent/core/health/checks/answers.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
 import { runReading } from '../command-scope.ts';

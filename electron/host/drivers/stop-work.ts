@@ -6,7 +6,7 @@ import { messageOf } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { runOn } from '../inspect/ask-members.ts';
+import { runOn } from '../read-host/ask-members.ts';
 
 const askedNode = (fleet: Fleet, { hostId, name, state }: ClusterMember): AskedNode => ({
   name,

@@ -1,6 +1,6 @@
 /** A host of the demo with our agent. Nothing polls its shell, and the agent reports no cabling, so it reads that once itself. */
 import { known } from '../../../agent/core/health/observation/observation.ts';
-import { CABLING_SHELL, readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
+import { CABLING_SHELL, readCabling } from '../../../agent/core/read-host/observation/read-cabling.ts';
 import type { Demo } from '../../demo/demo.ts';
 import type { RemoteHostOptions } from './host-options.ts';
 import { RemoteHost } from './remote-host.ts';

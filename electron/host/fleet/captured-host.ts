@@ -1,15 +1,15 @@
 /** A host of a capture. It has one observation, which never ages, and a connection that runs nothing. */
 import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
-import { textOf, type Answers } from '../../../agent/core/health/readers/sections.ts';
-import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { textOf, type Answers } from '../../../agent/core/tool-output/sections.ts';
+import { readObservation, readSecrets } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
 
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { parseReport, unlessLimitExceeded } from '../agent/received.ts';
 import type { AgentState } from '../api/hosts.ts';
-import type { NodeCapture } from '../inspect/capture-file.ts';
-import { toReading, type HostReading } from '../inspect/host-reading.ts';
-import { withoutControlCharacters } from '../inspect/host-watcher.ts';
+import type { NodeCapture } from '../read-host/capture-file.ts';
+import { toReading, type HostReading } from '../read-host/host-reading.ts';
+import { withoutControlCharacters } from '../read-host/host-watcher.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import type { HostReport } from './host-report.ts';
 import { RemoteHost } from './remote-host.ts';

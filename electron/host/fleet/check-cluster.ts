@@ -1,13 +1,13 @@
 /** The check-up as the app makes it: through the connection that it has to each member, with or without our agent. */
 import { randomBytes } from 'node:crypto';
-import { checkUp, listNews, type ExaminedNode } from '../../../agent/core/health/checkup/checkup.ts';
+import { checkUp, listNews, type ExaminedNode } from '../../../agent/core/health/full-check/checkup.ts';
 import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
-import { askScript, readSections, textOf, type Question } from '../../../agent/core/health/readers/sections.ts';
+import { askScript, readSections, textOf, type Question } from '../../../agent/core/tool-output/sections.ts';
 import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/os/ask-node.ts';
-import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/inspect/checkup/questions.ts';
-import { withOnDemandFacts } from '../../../agent/core/inspect/checkup/read-answers.ts';
-import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
-import { readObservation } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/read-host/full-check/questions.ts';
+import { withOnDemandFacts } from '../../../agent/core/read-host/full-check/read-answers.ts';
+import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
+import { readObservation } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';

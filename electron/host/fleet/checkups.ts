@@ -1,6 +1,6 @@
 /** Keeps the last check-up of each cluster, and makes a new one after each change of the cluster. All times are milliseconds. */
-import { listNews, withFindings } from '../../../agent/core/health/checkup/checkup.ts';
-import { listSetupGaps } from '../../../agent/core/health/checkup/ha-setup.ts';
+import { listNews, withFindings } from '../../../agent/core/health/full-check/checkup.ts';
+import { listSetupGaps } from '../../../agent/core/health/full-check/ha-setup.ts';
 import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';

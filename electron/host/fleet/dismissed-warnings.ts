@@ -1,5 +1,5 @@
 /** Turns the warnings that an administrator has dismissed into notes. Pure. */
-import { withFindings } from '../../../agent/core/health/checkup/checkup.ts';
+import { withFindings } from '../../../agent/core/health/full-check/checkup.ts';
 import { isDismissible, worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
 import type { ClusterCheckup } from '../api.ts';
 

@@ -17,7 +17,7 @@ import type {
   LabView,
   SecretQuestion,
 } from '../api.ts';
-import type { HostReading } from '../inspect/host-reading.ts';
+import type { HostReading } from '../read-host/host-reading.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld } from './cluster-view.ts';

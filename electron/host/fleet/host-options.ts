@@ -2,8 +2,8 @@
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { HostAddress } from '../api.ts';
-import type { NodeCapture } from '../inspect/capture-file.ts';
-import type { HostReading } from '../inspect/host-reading.ts';
+import type { NodeCapture } from '../read-host/capture-file.ts';
+import type { HostReading } from '../read-host/host-reading.ts';
 import type { ConnectOptions, openConnection } from '../ssh/connection.ts';
 import type { Secrets } from '../ssh/credentials.ts';
 import type { CommandListener } from '../ssh/observed-connection.ts';

@@ -2,10 +2,10 @@
 import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
 import { hasAgent, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
-import type { Change } from '../../../agent/core/inspect/observation/questions.ts';
+import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { parseReport } from '../agent/received.ts';
-import { toReading, type HostReading } from '../inspect/host-reading.ts';
+import { toReading, type HostReading } from '../read-host/host-reading.ts';
 import { observeReport } from './host-report.ts';
 import { newsIn, newsInObservation } from './pace.ts';
 import { showObservation } from './shown-report.ts';

@@ -3,7 +3,7 @@ import { shortName } from '../../../agent/core/health/observation/configured-clu
 import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
 import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { ClusterState, ClusterView, ConnectionState, HostView } from '../api.ts';
-import { adoptedCluster, adoptedNode } from '../inspect/adopted-cluster.ts';
+import { adoptedCluster, adoptedNode } from '../read-host/adopted-cluster.ts';
 import { stoppedAnswering } from '../ssh/login-failures.ts';
 import { wasRemoved } from './clusters.ts';
 import type { RemoteHost } from './remote-host.ts';

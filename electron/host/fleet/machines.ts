@@ -10,7 +10,7 @@ import {
 } from '../../../agent/core/conf/index.ts';
 import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { addressesOf } from '../../../agent/core/health/observation/host-state.ts';
-import { textOf } from '../../../agent/core/health/readers/sections.ts';
+import { textOf } from '../../../agent/core/tool-output/sections.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { FACTS, readFacts } from '../../../agent/core/rollout/record.ts';
 import { sanitized } from '../agent/received.ts';

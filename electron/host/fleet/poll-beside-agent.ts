@@ -1,5 +1,5 @@
 /** Polls the shell of a host with our agent. The agent reports most changes at once, so the polls are rare, and follow its reports. */
-import type { Change } from '../../../agent/core/inspect/observation/questions.ts';
+import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import { interruptibleWait } from './reconnect.ts';
 
 const POLL_MS = 10_000;

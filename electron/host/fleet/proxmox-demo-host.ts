@@ -1,10 +1,10 @@
 /** A host of the Proxmox VE demo. Its observation is read from the answers of the model, and its connection runs scripts there. */
-import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
-import { CLOCK_QUESTIONS, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
-import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
+import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
+import { CLOCK_QUESTIONS, QUESTIONS } from '../../../agent/core/read-host/observation/questions.ts';
+import { readObservation, readSecrets } from '../../../agent/core/read-host/observation/read-observation.ts';
 import type { ProxmoxDemo } from '../../demo/proxmox/proxmox-demo.ts';
 import { NOT_SIMULATED } from '../../demo/proxmox/scripts.ts';
-import { toReading, type HostReading } from '../inspect/host-reading.ts';
+import { toReading, type HostReading } from '../read-host/host-reading.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { observeConnection } from '../ssh/observed-connection.ts';
 import type { RemoteHostOptions } from './host-options.ts';

@@ -1,5 +1,5 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
-import type { Change } from '../../../agent/core/inspect/observation/questions.ts';
+import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
@@ -10,11 +10,11 @@ import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginSt
 import { bootstrapAgent, detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
-import type { HostReading } from '../inspect/host-reading.ts';
+import type { HostReading } from '../read-host/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
-import type { NodeCapture } from '../inspect/capture-file.ts';
-import { HostWatcher, inspectOnce } from '../inspect/host-watcher.ts';
+import type { NodeCapture } from '../read-host/capture-file.ts';
+import { HostWatcher, inspectOnce } from '../read-host/host-watcher.ts';
 import { HostSources } from './host-sources.ts';
 import { AgentPulse, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';

@@ -2,7 +2,7 @@
 # Functions that back up and restore the database of pmxcfs. Needs node.sh. POSIX sh.
 database_directory=var/lib/pve-cluster
 
-# back_up_database ARCHIVE: works while pmxcfs runs. Needs copy_database (agent/core/health/readers/pve-database.ts).
+# back_up_database ARCHIVE: works while pmxcfs runs. Needs copy_database (agent/core/tool-output/pve-database.ts).
 back_up_database() (
   umask 077
   mkdir -p "${1%/*}" && staging=$(mktemp -d "${1%/*}/.database.XXXXXX") || exit

@@ -1,9 +1,9 @@
 /** The shell scripts that run as root on nodes without the agent. A bundle has their texts in place of these calls (build/node-scripts.ts). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RUNNING_GUESTS_SHELL } from '../../../agent/core/health/readers/proxmox-guests.ts';
-import { WATCHDOG_SHELL } from '../../../agent/core/health/readers/proxmox-ha.ts';
-import { COPY_DATABASE } from '../../../agent/core/health/readers/pve-database.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../agent/core/tool-output/proxmox-guests.ts';
+import { WATCHDOG_SHELL } from '../../../agent/core/tool-output/proxmox-ha.ts';
+import { COPY_DATABASE } from '../../../agent/core/tool-output/pve-database.ts';
 
 const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
 

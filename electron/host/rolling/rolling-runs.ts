@@ -7,7 +7,7 @@ import type { Shells } from '../../../agent/core/rolling/scripts.ts';
 import type { ClusterView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { notConnected } from '../fleet/remote-host.ts';
-import { runOn } from '../inspect/ask-members.ts';
+import { runOn } from '../read-host/ask-members.ts';
 import { AppLedRuns, type AppLedPorts } from './app-led.ts';
 import { NodeLedRuns } from './node-led.ts';
 

@@ -2,7 +2,7 @@
 import { Console } from 'node:console';
 import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
-import { LEVELS } from '../../../agent/core/health/readers/vm-support.ts';
+import { LEVELS } from '../../../agent/core/tool-output/vm-support.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { REBOOT_PROGRAM } from '../../../agent/os/reboot-program.ts';

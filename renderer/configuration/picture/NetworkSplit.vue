@@ -2,8 +2,8 @@
 import { Unplug } from '@lucide/vue';
 import { computed, nextTick, reactive, ref, useTemplateRef } from 'vue';
 import type { Reader } from '../../../agent/core/conf/voting.ts';
-import { listNames } from '../../ring/card-styles.ts';
-import type { NodeState } from '../../ring/parts.ts';
+import { listNames } from '../../diagram/card-styles.ts';
+import type { NodeState } from '../../diagram/parts.ts';
 import type { DraftRing } from './draft-ring.ts';
 import { describeSplit, SIDE_NAMES } from './split-verdict.ts';
 import SplitSide from './SplitSide.vue';

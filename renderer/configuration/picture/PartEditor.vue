@@ -5,7 +5,7 @@ import { transportOf } from '../../../agent/core/conf/defaults.ts';
 import { parse } from '../../../agent/core/conf/index.ts';
 import type { Result } from '../../../agent/core/result.ts';
 import { offersFor } from '../../addresses/address-offers.ts';
-import LinkNumber from '../../ring/LinkNumber.vue';
+import LinkNumber from '../../diagram/LinkNumber.vue';
 import Button from '../../ui/Button.vue';
 import { MAX_PRIORITY, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import InlineField from './InlineField.vue';

@@ -5,7 +5,7 @@ import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent
 import { nextLink } from '../../../agent/core/conf/link-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
-import ClusterDiagram from '../../ring/ClusterDiagram.vue';
+import ClusterDiagram from '../../diagram/ClusterDiagram.vue';
 import { useToasts } from '../../stores/toasts.ts';
 import Button from '../../ui/Button.vue';
 import Menu, { type MenuEntry } from '../../ui/Menu.vue';

@@ -2,9 +2,9 @@
 import Badge from '../../ui/Badge.vue';
 import type { Tone } from '../../words/host-words.ts';
 import { count } from '../../words/time.ts';
-import type { NodeState } from '../../ring/parts.ts';
-import { useNodeFocus } from '../../ring/node-focus.ts';
-import NodeBox from '../../ring/NodeBox.vue';
+import type { NodeState } from '../../diagram/parts.ts';
+import { useNodeFocus } from '../../diagram/node-focus.ts';
+import NodeBox from '../../diagram/NodeBox.vue';
 import type { PartitionVotes } from './what-if.ts';
 
 /** One side of a network split, with its nodes and votes. */

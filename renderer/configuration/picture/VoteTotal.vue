@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { voteBars } from '../../ring/vote-bars.ts';
-import VoteSummary from '../../ring/VoteSummary.vue';
-import QDeviceButton from '../../ring/QDeviceButton.vue';
+import { voteBars } from '../../diagram/vote-bars.ts';
+import VoteSummary from '../../diagram/VoteSummary.vue';
+import QDeviceButton from '../../diagram/QDeviceButton.vue';
 import { count } from '../../words/time.ts';
-import ChangeTag from '../../ring/ChangeTag.vue';
+import ChangeTag from '../../diagram/ChangeTag.vue';
 import type { DraftRing } from './draft-ring.ts';
 import type { DraftVotes } from './what-if.ts';
 

@@ -1,6 +1,6 @@
 /** The state of the nodes of a draft, as the diagram shows it. Pure. */
 import type { Diagnostic } from '../../../agent/core/conf/index.ts';
-import type { NodeState } from '../../ring/parts.ts';
+import type { NodeState } from '../../diagram/parts.ts';
 import { linksToBlame, type BrokenPair } from '../../words/member-links.ts';
 import { count } from '../../words/time.ts';
 import { problemOf, type DraftRing } from './draft-ring.ts';

@@ -1,7 +1,7 @@
 /** The links of a draft that would carry the cluster's traffic. Pure. */
 import { parse, type Dialect } from '../../../agent/core/conf/index.ts';
 import { readLinkPolicy } from '../../../agent/core/conf/link-policy.ts';
-import { predictRoles, type LinkRole } from '../../ring/link-roles.ts';
+import { predictRoles, type LinkRole } from '../../diagram/link-roles.ts';
 import type { BrokenPair } from '../../words/member-links.ts';
 import type { DraftRing } from './draft-ring.ts';
 

@@ -1,7 +1,7 @@
 /** The links of a draft that are down on the running cluster. Pure. */
 import type { ClusterMember, ClusterView } from '../../../electron/host/api.ts';
-import { readPaths } from '../../ring/link-evidence.ts';
-import type { PathState } from '../../ring/ports.ts';
+import { readPaths } from '../../diagram/link-evidence.ts';
+import type { PathState } from '../../diagram/ports.ts';
 import { brokenPairs, describeLinkFault, type BrokenPair } from '../../words/member-links.ts';
 import type { DraftRing } from './draft-ring.ts';
 

@@ -1,6 +1,6 @@
 /** The nodes and the QDevice of a draft that are up or down on the running cluster. Pure. */
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { listLiveStates, type LiveState } from '../../ring/live-state.ts';
+import { listLiveStates, type LiveState } from '../../diagram/live-state.ts';
 import { qdeviceWords } from '../../words/qdevice-words.ts';
 import type { DraftRing } from './draft-ring.ts';
 

@@ -4,16 +4,16 @@ import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { steady } from '../../ui/steady.ts';
-import { applyEvidence } from '../../ring/link-evidence.ts';
-import type { LinkState, NodeState } from '../../ring/parts.ts';
-import { listPorts } from '../../ring/ports.ts';
+import { applyEvidence } from '../../diagram/link-evidence.ts';
+import type { LinkState, NodeState } from '../../diagram/parts.ts';
+import { listPorts } from '../../diagram/ports.ts';
 import { isSplitBrain } from '../../words/cluster-words.ts';
 import { listNodeStates } from './diagram-state.ts';
 import type { DraftRing } from './draft-ring.ts';
 import { findLinkRoles } from './link-roles.ts';
 import { readDraftPaths, type LinkFaults } from './live-links.ts';
 import { findLiveParts } from './live-nodes.ts';
-import { describeSubnet } from '../../ring/subnets.ts';
+import { describeSubnet } from '../../diagram/subnets.ts';
 import { votesWithout, type DraftVotes } from './what-if.ts';
 
 export type Scenario = 'failures' | 'split';

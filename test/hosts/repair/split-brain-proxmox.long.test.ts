@@ -1,6 +1,6 @@
 /** The split-brain matrix on Proxmox VE with HA and watchdogs. */
 import assert from 'node:assert/strict';
-import { COUNTER_QUERY } from '../../../agent/core/health/readers/pve-database.ts';
+import { COUNTER_QUERY } from '../../../agent/core/tool-output/pve-database.ts';
 import { READ_COUNTER } from '../../../agent/core/repair/split-brain/side-commands.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { SHARED_DIRECTORY } from '../lab/rack.ts';

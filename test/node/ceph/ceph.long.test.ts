@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { cephDaemonsUp } from '../../../agent/core/ceph/daemons.ts';
 import { cephIsBack, cephMayStop } from '../../../agent/core/ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../../../agent/core/ceph/noout.ts';
-import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../../agent/core/health/full-check/checkup.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { unpackCeph } from '../../../build/test-run/prepare.ts';
 import { HostApp } from '../../../electron/host/app.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { before, describe, test } from 'node:test';
-import { CABLING_SHELL, readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
+import { CABLING_SHELL, readCabling } from '../../../agent/core/read-host/observation/read-cabling.ts';
 import { findCablingFaults, type CabledNode } from '../../../agent/core/health/faults/cabling.ts';
 import { listNics, type Cabling } from '../../../agent/core/health/topology/cabling.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
-import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Checkup } from '../../../agent/core/health/full-check/checkup.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ReportContents } from '../../../agent/core/support-report/collect.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';

@@ -7,7 +7,7 @@ import { after, describe, test } from 'node:test';
 import type { Assessment } from '../../../agent/core/health/cluster/assess.ts';
 import { findRemoteNode } from '../../../agent/core/health/topology/remote-nodes.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
-import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
+import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { placesAfter, type Imagined } from '../../../agent/pacemaker/simulate.ts';

@@ -1,7 +1,7 @@
 /** Tests on real nodes that what `pvecm may-stop` predicts really happens. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { LastCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
+import type { LastCheckup } from '../../../agent/inspect/full-check/last-checkup.ts';
 import type { StopAnswer } from '../../../agent/core/may-stop/may-stop.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { ADDRESS_CHANGE_SHELL } from '../../../agent/core/health/observation/address-change.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { conf, facts, NAMES, partition, reportOf, said } from '../adopted/recorded-cluster.ts';
 

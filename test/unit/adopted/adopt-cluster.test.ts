@@ -5,13 +5,13 @@ import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../..
 import { managerOfHost, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
 
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
-import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
+import { adoptedCluster } from '../../../electron/host/read-host/adopted-cluster.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { toReading, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import { toReading, type HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { conf, digest, facts, NAMES, NO_SUCH_FILE, observe, recorded, reportOf, said } from './recorded-cluster.ts';
 
 function adopted(nodes: readonly { readonly name: string; readonly facts: HostReading; readonly live?: boolean }[]) {

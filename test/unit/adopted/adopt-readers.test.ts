@@ -14,8 +14,8 @@ import {
   readObjects,
   ringStatistics,
   runtimeMembers,
-} from '../../../agent/core/health/readers/read-cmap.ts';
-import { readCfgTool, readQuorumTool } from '../../../agent/core/inspect/observation/read-tools.ts';
+} from '../../../agent/core/tool-output/read-cmap.ts';
+import { readCfgTool, readQuorumTool } from '../../../agent/core/read-host/observation/read-tools.ts';
 import {
   corosyncVersion,
   dialectOf,
@@ -23,7 +23,7 @@ import {
   packageVersions,
   proxmoxVersion,
 } from '../../../agent/core/health/observation/versions.ts';
-import { readSections, textOf } from '../../../agent/core/health/readers/sections.ts';
+import { readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
 import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
 import { observe } from './recorded-cluster.ts';
 

@@ -8,7 +8,7 @@ import { describe, test } from 'node:test';
 import { newConf, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { isFinished } from '../../../agent/core/health/observation/trial-state.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';

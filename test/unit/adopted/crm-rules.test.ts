@@ -5,7 +5,7 @@ import { parseCrmFacts, type CrmFacts } from '../../../electron/host/drivers/pac
 import * as rules from '../../../electron/host/drivers/pacemaker/crm/join-rules.ts';
 import { findRemovalProblems } from '../../../electron/host/drivers/pacemaker/crm/removal-rules.ts';
 import * as settings from '../../../electron/host/drivers/pacemaker/crm/settings.ts';
-import { chooseTool } from '../../../electron/host/inspect/cluster-tool.ts';
+import { chooseTool } from '../../../electron/host/read-host/cluster-tool.ts';
 
 /** Shortened from the output of crm-facts.sh on Debian 13 after `crm cluster init`. Later lines override earlier ones. */
 const host = (name: string, ...more: string[]): CrmFacts =>

@@ -5,7 +5,7 @@ import { setImmediate as settle } from 'node:timers/promises';
 import { configVersionOf, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { known } from '../../../agent/core/health/observation/observation.ts';
 import { deleteNode, type Member } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';
-import { toReading } from '../../../electron/host/inspect/host-reading.ts';
+import { toReading } from '../../../electron/host/read-host/host-reading.ts';
 import { conf, facts, NAMES } from './recorded-cluster.ts';
 
 const [FIRST = '', SECOND = '', REMOVED = ''] = NAMES;

@@ -9,11 +9,11 @@ import { PassThrough } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { hasLocalPmxcfs, runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
-import { NO_FILE } from '../../../agent/core/health/readers/sections.ts';
+import { NO_FILE } from '../../../agent/core/tool-output/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { diskTextOf, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
-import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
-import { ShellSession } from '../../../electron/host/inspect/shell-session.ts';
+import { diskTextOf, type HostReading } from '../../../electron/host/read-host/host-reading.ts';
+import { HostWatcher } from '../../../electron/host/read-host/host-watcher.ts';
+import { ShellSession } from '../../../electron/host/read-host/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
 import { conf, partition, recorded } from './recorded-cluster.ts';
 

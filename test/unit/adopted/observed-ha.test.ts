@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { valueOf, statusOf } from '../../../agent/core/health/observation/observation.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
-import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
+import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import { READ_CIB, summarizeCib } from '../../../agent/core/pacemaker/read-cib.ts';
 import { facts, observe, pacemaker, proxmox, said } from './recorded-cluster.ts';
 

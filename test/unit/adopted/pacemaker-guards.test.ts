@@ -15,7 +15,7 @@ import {
 } from '../../../electron/host/drivers/pacemaker/membership/quorum-checks.ts';
 import { checkHostSbd, checkTieBreaker } from '../../../electron/host/drivers/pacemaker/membership/sbd-checks.ts';
 import { describeStandby } from '../../../electron/host/drivers/pacemaker/membership/standby-steps.ts';
-import { chooseTool } from '../../../electron/host/inspect/cluster-tool.ts';
+import { chooseTool } from '../../../electron/host/read-host/cluster-tool.ts';
 import { confOf, made, nodeOf, statusOf } from '../configuration/numbered-nodes.ts';
 
 const withOption = (text: string, name: string): string => setValue(text, 'quorum', name, '1');

@@ -5,7 +5,7 @@ import { hostnameOf } from '../../../agent/core/health/observation/observation.t
 import type { ObservedFleet } from '../../../electron/host/drivers/adopted/members.ts';
 import { readGuestsPage, readHaPage } from '../../../electron/host/drivers/proxmox/pages.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { withCapabilities } from '../../e2e/invented-clusters.ts';
 import { facts, NAMES, proxmox, reportOf } from './recorded-cluster.ts';
 import { listedGuest } from './recorded-proxmox.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
-import { askMembers, type Member } from '../../../electron/host/inspect/ask-members.ts';
+import { askMembers, type Member } from '../../../electron/host/read-host/ask-members.ts';
 import { readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/proxmox/guests.ts';
 import {
   queued,

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { newConf, setValue } from '../../../agent/core/conf/index.ts';
-import { NO_FILE, type Answer } from '../../../agent/core/health/readers/sections.ts';
-import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { NO_FILE, type Answer } from '../../../agent/core/tool-output/sections.ts';
+import { readObservation, readSecrets } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { hostReportOf, type HostReport } from '../../../electron/host/fleet/host-report.ts';
-import { toReading, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import { toReading, type HostReading } from '../../../electron/host/read-host/host-reading.ts';
 
 export const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test, type TestContext } from 'node:test';
 import { seeded } from '../../../electron/simulator/chance.ts';
-import { parseCaptureFiles } from '../../../electron/host/inspect/capture-file.ts';
+import { parseCaptureFiles } from '../../../electron/host/read-host/capture-file.ts';
 import { markOf, openApp, readSample, seal, splitNodes } from './capture-samples.ts';
 
 const eachLine = (change: (line: string) => string) => (text: string) => text.split('\n').map(change).join('\n');

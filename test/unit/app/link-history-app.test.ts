@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { valueOf, statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { LinkHistories, readingOf } from '../../../electron/host/network/link-history.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 

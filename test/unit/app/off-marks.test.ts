@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test';
 import type { ClusterMember, ClusterState } from '../../../electron/host/api.ts';
 import { readEthersPlan, readProxmoxPlan } from '../../../electron/host/drivers/off-nodes/wake.ts';
 import { OffMarks, type OffRecord } from '../../../electron/host/fleet/off-marks.ts';
-import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
+import { adoptedCluster } from '../../../electron/host/read-host/adopted-cluster.ts';
 import { addressOf, assess, read } from '../health/proxmox-scenes.ts';
 
 const HOUR_MS = 3_600_000;

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { cephMayStop } from '../../../agent/core/ceph/gates.ts';
 import { leftFlagsScript, readLeftFlags } from '../../../agent/core/ceph/noout.ts';
-import { askScript, readSections, textOf } from '../../../agent/core/health/readers/sections.ts';
+import { askScript, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
 import { askWork, gateFindings } from '../../../agent/core/may-stop/gates/list.ts';
 import { nftText } from '../../../agent/core/firewall/rules/nft-text.ts';
 import { planFirewall } from '../../../agent/core/firewall/rules/plan.ts';

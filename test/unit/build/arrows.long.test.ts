@@ -115,7 +115,7 @@ fails('Pacemaker may not import Proxmox VE', 'proxmox-and-pacemaker-stay-apart',
 });
 fails('what reads a host may not know a driver', 'host-inspect-knows-no-folder-above-it', {
   'electron/host/drivers/adopted/plan.ts': 'export const plan = 1;\n',
-  'electron/host/inspect/ask.ts': "import '../drivers/adopted/plan.ts';\n",
+  'electron/host/read-host/ask.ts': "import '../drivers/adopted/plan.ts';\n",
 });
 fails('a call may not choose a driver by itself', 'one-switch-picks-the-driver', {
   'electron/host/drivers/agent/driver.ts': 'export const driver = 1;\n',

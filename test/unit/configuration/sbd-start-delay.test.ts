@@ -8,7 +8,7 @@ import { checkConf } from '../../../agent/changes/edit-conf/conf-check.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';
 import { askSbdStart } from '../../../agent/changes/edit-conf/sbd-start.ts';
 import { sbdSetupOf } from '../../../agent/core/health/observation/fencing.ts';
-import { readSbdDetails } from '../../../agent/core/inspect/observation/settings.ts';
+import { readSbdDetails } from '../../../agent/core/read-host/observation/settings.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
 import { patienceMs, steer, steered, type Progress } from '../../../agent/rollout/decide.ts';
 import type { Said } from '../../../agent/rollout/follower.ts';

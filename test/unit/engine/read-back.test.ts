@@ -7,7 +7,7 @@ import { cmapOf, diagnose, newConf, setValue } from '../../../agent/core/conf/in
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { differingSettings, readBackCorosync } from '../../../agent/core/engine/read-back.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
-import { readCmap } from '../../../agent/core/health/readers/read-cmap.ts';
+import { readCmap } from '../../../agent/core/tool-output/read-cmap.ts';
 
 const cmap = readCmap(readFileSync(join(import.meta.dirname, '../../fixtures/adopt/knet.cmap.txt'), 'utf8'));
 const nodes = [1, 2, 3].map((id) => {

@@ -15,7 +15,7 @@ import {
   withKeptMachine,
   type ClusterSupport,
 } from '../../../agent/guests/vm/node-support.ts';
-import { freshSystem, readVmSupport, type VmSupport } from '../../../agent/core/health/readers/vm-support.ts';
+import { freshSystem, readVmSupport, type VmSupport } from '../../../agent/core/tool-output/vm-support.ts';
 
 const debian = (release: number, more = ''): VmSupport =>
   readVmSupport(

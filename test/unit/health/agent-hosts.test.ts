@@ -6,7 +6,7 @@ import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { fault } from '../../../agent/core/health/node/fault.ts';
 import { isProxmox } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/host-report.ts';

@@ -6,11 +6,11 @@ import { removeNode, setValue } from '../../../agent/core/conf/index.ts';
 import { finding, isRepairable } from '../../../agent/core/health/finding.ts';
 import { runningKeysOf, listMemberIds } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { diskTextOf, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import { diskTextOf, type HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import {
   conf,
   facts,

@@ -1,7 +1,7 @@
 /** The physical path under the links: its findings, the failures that it tolerates, and its drawing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
+import { readCabling } from '../../../agent/core/read-host/observation/read-cabling.ts';
 import { findCablingFaults } from '../../../agent/core/health/faults/cabling.ts';
 import type { Cabling } from '../../../agent/core/health/topology/cabling.ts';
 import { layOutCabling } from '../../../renderer/topology/cabling-layout.ts';

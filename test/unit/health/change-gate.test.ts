@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
 import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

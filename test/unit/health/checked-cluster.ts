@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cmapOf, newConf, setValue } from '../../../agent/core/conf/index.ts';
-import { checkUp, type Checkup, type ExaminedNode } from '../../../agent/core/health/checkup/checkup.ts';
+import { checkUp, type Checkup, type ExaminedNode } from '../../../agent/core/health/full-check/checkup.ts';
 import { observeAgent, withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
 import { usesBundledEngine } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
-import { questionsFor, type Subject } from '../../../agent/core/inspect/checkup/questions.ts';
-import { withOnDemandFacts } from '../../../agent/core/inspect/checkup/read-answers.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import { questionsFor, type Subject } from '../../../agent/core/read-host/full-check/questions.ts';
+import { withOnDemandFacts } from '../../../agent/core/read-host/full-check/read-answers.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { observe, partition, said } from '../adopted/recorded-cluster.ts';
 
 export const recorded = (name: string): string =>

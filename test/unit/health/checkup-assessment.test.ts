@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
 import { cmapOf } from '../../../agent/core/conf/index.ts';
-import { listNews } from '../../../agent/core/health/checkup/checkup.ts';
+import { listNews } from '../../../agent/core/health/full-check/checkup.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { foundIn } from '../../node/provoked-faults.ts';

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { isExplainedBy } from '../../../renderer/shell/planned-work.ts';

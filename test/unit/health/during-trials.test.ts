@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { TrialMeta } from '../../../agent/core/health/observation/trial-state.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { isExplainedByTrial } from '../../../agent/core/health/trial-scope.ts';
 import type { ClusterState, OperationKind } from '../../../electron/host/api.ts';
 import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';

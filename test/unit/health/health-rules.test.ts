@@ -1,7 +1,7 @@
 /** Tests the rules of agent/core/health on clusters with our agent. adopt-cluster.test.ts has those without it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findingOfCheck } from '../../../agent/core/health/check.ts';
+import { findingOfCheck } from '../../../agent/core/health/precheck.ts';
 import { findingText } from '../../../agent/core/health/finding.ts';
 import { fault } from '../../../agent/core/health/node/fault.ts';
 import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';

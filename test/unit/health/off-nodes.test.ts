@@ -1,10 +1,10 @@
 /** A node that is marked as off on purpose raises no alarm, and its mark hides no fault. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { ClusterState, ConnectionState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { facts, NAMES, pacemaker, partition, recorded, reportOf, said, STOPPED } from '../adopted/recorded-cluster.ts';
 import { addressOf, haFiles, manager, read } from './proxmox-scenes.ts';
 

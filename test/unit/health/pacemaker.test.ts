@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { listDueQuestions } from '../../../agent/core/inspect/observation/signs.ts';
+import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
 import { readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';

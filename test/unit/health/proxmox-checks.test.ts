@@ -4,8 +4,8 @@ import { describe, test } from 'node:test';
 import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
 import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
-import { QUESTIONS, type Change } from '../../../agent/core/inspect/observation/questions.ts';
-import { listDueQuestions } from '../../../agent/core/inspect/observation/signs.ts';
+import { QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
+import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { conf, NAMES, partition, said } from '../adopted/recorded-cluster.ts';
 import {

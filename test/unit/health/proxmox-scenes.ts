@@ -1,9 +1,9 @@
 /** A cluster of Proxmox VE with HA. Its answers are written by hand after the source of pve-cluster 9.1.6 and pve-ha-manager 5.2.0. */
 import assert from 'node:assert/strict';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { facts, NAMES, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
 
 export type Answers = Readonly<Record<string, Answer | string | null>>;

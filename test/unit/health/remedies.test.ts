@@ -6,13 +6,13 @@ import { test } from 'node:test';
 import { newConf, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { splitManualSteps } from '../../../agent/core/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/core/conf/refusals/refusals.ts';
-import { checkUp } from '../../../agent/core/health/checkup/checkup.ts';
+import { checkUp } from '../../../agent/core/health/full-check/checkup.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
 import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
-import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 import { examine } from './checked-cluster.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
 import { finding, type Finding } from '../../../agent/core/health/finding.ts';
-import { keepCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
+import { keepCheckup } from '../../../agent/inspect/full-check/last-checkup.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { measuredByPmxcfs } from '../../../agent/core/may-stop/measured.ts';

@@ -1,9 +1,9 @@
 /** How the answers of the checks become findings and a headline, whatever the fault. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Check } from '../../../agent/core/health/checks/check.ts';
+import type { Check } from '../../../agent/core/health/checks/answers.ts';
 import { finding, listEffects, type Finding, type Impact } from '../../../agent/core/health/finding.ts';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

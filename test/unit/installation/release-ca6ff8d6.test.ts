@@ -18,7 +18,7 @@ import { readJournal } from '../../../agent/guests/migration/migration-journal.t
 import { allRecords } from '../../../agent/guests/migration/migration-record.ts';
 import { readBootStarts } from '../../../agent/guests/power/boot-starts.ts';
 import { publishedBy } from '../../../agent/guests/reports/published-guests.ts';
-import { lastCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
+import { lastCheckup } from '../../../agent/inspect/full-check/last-checkup.ts';
 import { storedRows } from '../../../agent/metrics/link-history-files.ts';
 import { readConfRecord } from '../../../agent/node/conf-record.ts';
 import { joinDisk } from '../../../agent/node/join-note.ts';

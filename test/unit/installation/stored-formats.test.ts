@@ -11,7 +11,7 @@ import { storedFirewall } from '../../../agent/changes/firewall/stored-rules.ts'
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { readJobMemory } from '../../../agent/guests/backup/scheduled-backups.ts';
 import { publishedBy } from '../../../agent/guests/reports/published-guests.ts';
-import { lastCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
+import { lastCheckup } from '../../../agent/inspect/full-check/last-checkup.ts';
 import { readGuestsNote } from '../../../agent/os/guests-note.ts';
 import { Store } from '../../../agent/pmxcfs/store/store.ts';
 import { readConfRecord } from '../../../agent/node/conf-record.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { readCfgTool } from '../../../agent/core/inspect/observation/read-tools.ts';
+import { readCfgTool } from '../../../agent/core/read-host/observation/read-tools.ts';
 import type { CaptureFile, ClusterView } from '../../../electron/host/api.ts';
 import { clustersOf, openApp, readSample } from '../app/capture-samples.ts';
 import { CRM_REPORT, CUT_OFF, HEALTHY, MAJORITY, outputOf, PROXMOX, PCS, PVEREPORT } from './sent-texts.ts';

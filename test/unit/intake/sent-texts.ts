@@ -3,8 +3,8 @@
  * the plugins of sos, and crm_report.
  */
 import assert from 'node:assert/strict';
-import { textOf } from '../../../agent/core/health/readers/sections.ts';
-import { parseCaptureFiles, type NodeCapture } from '../../../electron/host/inspect/capture-file.ts';
+import { textOf } from '../../../agent/core/tool-output/sections.ts';
+import { parseCaptureFiles, type NodeCapture } from '../../../electron/host/read-host/capture-file.ts';
 import { readSample } from '../app/capture-samples.ts';
 
 const readNodes = (sample: string): NodeCapture[] => parseCaptureFiles([{ name: sample, text: readSample(sample) }]);

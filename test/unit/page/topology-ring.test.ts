@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { partsOf } from '../../../renderer/topology/islands.ts';
-import { nodeFacts } from '../../../renderer/ring/node-facts.ts';
+import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
 import { linksToBlame } from '../../../renderer/words/member-links.ts';
 import { outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test, type TestContext } from 'node:test';
-import { COPY_DATABASE, PVE_DATABASE } from '../../../agent/core/health/readers/pve-database.ts';
+import { COPY_DATABASE, PVE_DATABASE } from '../../../agent/core/tool-output/pve-database.ts';
 
 const WRITE = 'UPDATE tree SET version = version + 1;';
 const CHECKPOINT = 'PRAGMA wal_checkpoint;';

@@ -12,7 +12,7 @@ import { findIptablesDrop } from '../../../agent/core/health/link-causes/iptable
 import { findNftDrops } from '../../../agent/core/health/link-causes/nftables.ts';
 import type { Packet } from '../../../agent/core/health/link-causes/packet-filter.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
-import { listNetworkQuestions, readNetwork } from '../../../agent/core/inspect/checkup/network-questions.ts';
+import { listNetworkQuestions, readNetwork } from '../../../agent/core/read-host/full-check/network-questions.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import type { HostState } from './simulated-host.ts';
 

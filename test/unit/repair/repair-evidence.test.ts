@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { observeAgent } from '../../../agent/core/health/observation/from-agent.ts';
-import { askScript, readSections, type Answer } from '../../../agent/core/health/readers/sections.ts';
+import { askScript, readSections, type Answer } from '../../../agent/core/tool-output/sections.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { bootOf, listUnread, diskConfOf, isActive } from '../../../agent/core/repair/host.ts';
 import { COMMAND_PREAMBLE } from '../../../agent/core/repair/script.ts';

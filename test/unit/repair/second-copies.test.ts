@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
 import type { PacemakerResource, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
 import { known } from '../../../agent/core/health/observation/observation.ts';
-import { formatGuestStop } from '../../../agent/core/health/readers/proxmox-guests.ts';
+import { formatGuestStop } from '../../../agent/core/tool-output/proxmox-guests.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
 import { withFixes } from '../../../agent/core/repair/fixes.ts';

@@ -9,8 +9,8 @@ import { blankObservation } from '../../../agent/core/health/observation/from-ag
 import type { Hold } from '../../../agent/core/health/observation/hold.ts';
 import { absent, known, knownOrAbsent, statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { EmptiedTree, Observation, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
-import type { InterfaceAddress } from '../../../agent/core/health/readers/machine-questions.ts';
-import type { HaManager } from '../../../agent/core/health/readers/proxmox-ha.ts';
+import type { InterfaceAddress } from '../../../agent/core/tool-output/machine-questions.ts';
+import type { HaManager } from '../../../agent/core/tool-output/proxmox-ha.ts';
 import type { ClusterEvidence, ClusterKind, RepairFacts, RepairHost } from '../../../agent/core/repair/evidence.ts';
 import type { ServiceName } from '../../../agent/core/repair/evidence.ts';
 import { UNITS } from '../../../agent/core/repair/host.ts';

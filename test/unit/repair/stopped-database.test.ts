@@ -1,7 +1,7 @@
 /** The repair of a damaged config.db on a node whose pmxcfs is stopped, so that the agent reports no damage. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { DAMAGE_ADVICE } from '../../../agent/pmxcfs/store/store.ts';
 import { readRepairFacts } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { report } from '../app/node-reports.ts';

@@ -1,5 +1,5 @@
 /** Reads the settings in a virtual machine's file that libvirt and QEMU carry out here. tables/vm-table.ts lists them all. Pure. */
-import type { VmNeeds } from '../../health/readers/vm-support.ts';
+import type { VmNeeds } from '../../tool-output/vm-support.ts';
 import type { Result } from '../../result.ts';
 import { cloudInitIn, type CloudInit } from './cloud-init.ts';
 import type { GuestConf } from './guest-conf.ts';

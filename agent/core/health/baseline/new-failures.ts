@@ -1,5 +1,5 @@
 /** Finds the checks that passed when a trial began, and fail now. The snapshots cover the first three checks in more detail. */
-import type { Check } from '../checks/check.ts';
+import type { Check } from '../checks/answers.ts';
 import { isCausedBy } from '../faults/catalogue.ts';
 import { firstSentence, type CheckId } from '../finding.ts';
 import type { HealthComparison, Loss } from './compare.ts';

@@ -23,7 +23,7 @@ import { CIB_SILENT, TREE_STALE, WATCHDOG_STALLED, GUESTS_KEEP_RUNNING } from '.
 import type { Finding } from '../finding.ts';
 import { isQuorateHost, runsDaemon, runsPacemaker } from '../observation/host-state.ts';
 import { NOT_COLLECTED, valueOf, type Observation } from '../observation/observation.ts';
-import { answerFor, type Probe } from './check.ts';
+import { answerFor, type Probe } from './answers.ts';
 
 /** Pacemaker needs this long after its start, and pmxcfs after a change of the membership or of corosync.conf. */
 const SETTLE_MS = 20_000;

@@ -7,7 +7,7 @@ import { stopSecondGuests } from '../faults/second-guests.ts';
 import { stopCopiesOutside } from '../faults/split-copies.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
 import { stopSecondCopies } from './pacemaker-fixes.ts';
-import { answerFor, type Probe } from './check.ts';
+import { answerFor, type Probe } from './answers.ts';
 
 /** One finding names them all, so that the headline hides none. */
 const reportDoubleStarts: Probe = (facts) =>

@@ -11,8 +11,8 @@ import { listRestartSteps, MAP_NAME_FIRST, ADOPTING_ADDRESS, listAddressSteps } 
 import type { Finding } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { settledValueOf } from '../observation/settled.ts';
-import type { PeerLogin } from '../readers/peer-logins.ts';
-import { answerFor, type Probe } from './check.ts';
+import type { PeerLogin } from '../../tool-output/peer-logins.ts';
+import { answerFor, type Probe } from './answers.ts';
 
 const MANAGEMENT = {
   check: 'management',

@@ -4,7 +4,7 @@ import { hasAgent, hasSystemd, runsPacemaker } from '../observation/host-state.t
 import { valueOf } from '../observation/observation.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
-import type { Probe } from './check.ts';
+import type { Probe } from './answers.ts';
 import { NOT_ENABLED } from './reboot.ts';
 
 /** The unit of Pacemaker starts Corosync, so crmsh enables only that one. */

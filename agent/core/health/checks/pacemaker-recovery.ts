@@ -14,7 +14,7 @@ import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';
 import type { Finding } from '../finding.ts';
 import type { Transition } from '../observation/pacemaker-facts.ts';
-import { answerFor, type CheckResult } from './check.ts';
+import { answerFor, type CheckResult } from './answers.ts';
 import { findCoverage } from './pacemaker-fencing.ts';
 import { removeObstacles } from './pacemaker-fixes.ts';
 import { describeScene, isServing, mergeResults } from './pacemaker-running.ts';

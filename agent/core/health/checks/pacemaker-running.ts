@@ -7,7 +7,7 @@ import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding } from '../finding.ts';
-import { answerFor, type CheckResult } from './check.ts';
+import { answerFor, type CheckResult } from './answers.ts';
 import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
 import { reportUnclean } from './pacemaker-fencing.ts';
 import { findLimitingSetting } from './pacemaker-limits.ts';

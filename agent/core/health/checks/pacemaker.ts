@@ -9,7 +9,7 @@ import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep, Remedy } from '../finding.ts';
-import type { Probe } from './check.ts';
+import type { Probe } from './answers.ts';
 import { HA_NOT_RUNNING, HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
 import { findExcludedNodes, findFailedUnmanaged, findRecoveredFailures } from './pacemaker-failures.ts';
 import { findOrderLoops } from './pacemaker-limits.ts';

@@ -10,7 +10,7 @@ import type { FixStep, Remedy } from '../finding.ts';
 import { engineAgeOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { PcsdState } from '../observation/pacemaker-settings.ts';
-import { answerFor, type Probe } from './check.ts';
+import { answerFor, type Probe } from './answers.ts';
 
 /** pcsd may start this long after Corosync, in seconds. */
 const START_S = 30;

@@ -13,7 +13,7 @@ import { retryGuests, restoreConfiguration, allowRecovery } from '../faults/prox
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
 import type { CheckId, Remedy } from '../finding.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
-import { answerFor, type Answer, type Probe } from './check.ts';
+import { answerFor, type Answer, type Probe } from './answers.ts';
 
 /** `reason` is a sentence about one guest. A guest in the error state has steps instead of a `remedy`. `nodes`: those whose faults may be the cause. */
 type Outcome =

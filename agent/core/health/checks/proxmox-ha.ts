@@ -10,8 +10,8 @@ import { reportFault } from '../faults/fault.ts';
 import { endMaintenance, startHaServices, restartLrm, armHa, startManager } from '../faults/proxmox-ha-fixes.ts';
 import { FROZEN_OFFLINE, HA_DISARMED, HA_FROZEN, LRM_DEAD, NO_HA_MANAGER } from '../faults/proxmox-ha.ts';
 import type { Finding } from '../finding.ts';
-import { frozenOn } from '../readers/proxmox-ha.ts';
-import { answerFor, type Probe } from './check.ts';
+import { frozenOn } from '../../tool-output/proxmox-ha.ts';
+import { answerFor, type Probe } from './answers.ts';
 import { checkGuests } from './proxmox-guests.ts';
 
 function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): string {

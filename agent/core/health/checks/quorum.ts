@@ -9,7 +9,7 @@ import { quoteOutage } from '../cluster/tool-output.ts';
 import { linkSubject, LINK_FAULTS } from '../faults/links.ts';
 import { listToolPaths, describeUnnamedNodes, describeDisconnections } from '../faults/partial-capture.ts';
 import { explainSplit } from '../link-causes/explain-link.ts';
-import { answerFor, type Probe } from './check.ts';
+import { answerFor, type Probe } from './answers.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
 import type { Evidence, Finding, Severity } from '../finding.ts';

@@ -11,7 +11,7 @@ import { checkRingNames, resolverOf } from '../faults/names.ts';
 import type { Finding, FixStep } from '../finding.ts';
 import { hasAgent, hasSystemd, isProxmox, runsPacemaker } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
-import { answerFor, type Probe } from './check.ts';
+import { answerFor, type Probe } from './answers.ts';
 import { checkOwnNames } from './own-names.ts';
 
 export const NOT_ENABLED: Fault = {

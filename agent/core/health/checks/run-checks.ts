@@ -18,7 +18,7 @@ import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
 import { deferAdvice } from './defer-advice.ts';
 import { probeQuorum } from './quorum.ts';
-import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './check.ts';
+import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './answers.ts';
 
 const PROBES: readonly Probe[] = [
   probeQuorum,

@@ -4,7 +4,7 @@
  */
 import { listed } from '../../conf/named-node.ts';
 import { finding, type Finding, type Remedy } from '../finding.ts';
-import type { Pause } from '../readers/read-cmap.ts';
+import type { Pause } from '../../tool-output/read-cmap.ts';
 
 /** Fewer losses than this are not worth a word. */
 const MANY_DOWNS = 3;

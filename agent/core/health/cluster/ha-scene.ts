@@ -3,7 +3,7 @@ import type { Ties } from '../observation/ha-rules.ts';
 import { hasSystemd } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasSettled } from '../observation/settled.ts';
-import type { HaManager } from '../readers/proxmox-ha.ts';
+import type { HaManager } from '../../tool-output/proxmox-ha.ts';
 import type { HaPlacement } from './ha-placement.ts';
 import { findLrmReports, haOf, isCrmStopped, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
 import {

@@ -3,7 +3,7 @@
  * PVE/API2/Nodes.pm), and pve-ha-lrm shuts them down only while it holds its lock (work in HA/LRM.pm). Pure.
  */
 import { valueOf, type Observation } from '../observation/observation.ts';
-import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
+import type { ProxmoxHa } from '../../tool-output/proxmox-ha.ts';
 import { haOf, isHaDisarmed, quorateOf, type HaNodeFacts } from './proxmox-ha.ts';
 import { hasSilentLrm } from './proxmox-node.ts';
 

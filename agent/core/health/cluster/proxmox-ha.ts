@@ -1,7 +1,7 @@
 /** The state of Proxmox VE HA, from the facts of each node. Pure. */
 import { hasLocalPmxcfs, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
 import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
-import type { HaManager, ProxmoxHa } from '../readers/proxmox-ha.ts';
+import type { HaManager, ProxmoxHa } from '../../tool-output/proxmox-ha.ts';
 
 export interface HaNodeFacts {
   readonly name: string;

@@ -17,7 +17,7 @@ import {
   preventsStart,
   type Lack,
   type VmSupport,
-} from '../readers/vm-support.ts';
+} from '../../tool-output/vm-support.ts';
 import type { Occurrence } from './fault.ts';
 import { onDemand, verbFor, type Hosts } from './on-demand.ts';
 

@@ -5,7 +5,7 @@ import { listed } from '../../conf/named-node.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import { usesBundledEngine } from '../observation/host-state.ts';
 import { onNodes, type Fault, type Occurrence } from './fault.ts';
-import { NO_KEY } from '../readers/machine-questions.ts';
+import { NO_KEY } from '../../tool-output/machine-questions.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { HostFacts } from '../cluster/facts.ts';
 

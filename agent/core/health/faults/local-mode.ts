@@ -13,7 +13,7 @@ import type { FixStep, Remedy } from '../finding.ts';
 import { hasLocalPmxcfs } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { settledValueOf } from '../observation/settled.ts';
-import { formatGuestStop } from '../readers/proxmox-guests.ts';
+import { formatGuestStop } from '../../tool-output/proxmox-guests.ts';
 import { rejoinInTime } from './avert-reset.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';

@@ -8,7 +8,7 @@ import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { addressesOf, hasAgent, isProxmox, usesBundledEngine } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { NetworkInterface } from '../observation/on-demand.ts';
-import type { InterfaceAddress } from '../readers/machine-questions.ts';
+import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
 import { onNodes, type Occurrence } from './fault.ts';
 import { linkSubject } from './links.ts';
 import { confOf, confTextOf, lookUp, onDemand, withEvidence, type Hosts } from './on-demand.ts';

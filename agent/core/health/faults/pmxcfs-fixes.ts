@@ -11,7 +11,7 @@ import type { FixStep, Remedy } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { addressesOf, hasHungMount, runsDaemon } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
-import { PVE_DATABASE } from '../readers/pve-database.ts';
+import { PVE_DATABASE } from '../../tool-output/pve-database.ts';
 import { findOwnAddress, listHostsSteps, setHostNameStep } from './name-fixes.ts';
 
 type Nodes = Pick<Facts, 'nodes'>;

@@ -1,7 +1,7 @@
 /** The faults of the parts that a Proxmox VE node has for itself: its database, its directory in /etc/pve, and its API services. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { PVE_DATABASE } from '../readers/pve-database.ts';
+import { PVE_DATABASE } from '../../tool-output/pve-database.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating } from '../cluster/guest-owners.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';

@@ -6,7 +6,7 @@ import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import type { Placement } from '../cluster/workloads.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
-import { formatGuestStop } from '../readers/proxmox-guests.ts';
+import { formatGuestStop } from '../../tool-output/proxmox-guests.ts';
 
 type Starts = readonly Pick<Placement, 'id' | 'nodes'>[];
 

@@ -1,6 +1,6 @@
 /** What a host reports about the network paths of its Corosync links. */
 import type { EngineStatus } from '../observation/engine-status.ts';
-import type { InterfaceAddress } from '../readers/machine-questions.ts';
+import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
 
 export interface Nic {
   readonly name: string;

@@ -3,7 +3,7 @@ import { plainAddress, specialOf } from '../../conf/address.ts';
 import { cmapOf, linksOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { Evidence } from '../finding.ts';
-import { runtimeMembers } from '../readers/read-cmap.ts';
+import { runtimeMembers } from '../../tool-output/read-cmap.ts';
 import { CHECKS, type LinkEnd, type LinkFault } from './checks.ts';
 import type { LinkNode } from './evidence.ts';
 

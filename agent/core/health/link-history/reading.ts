@@ -1,6 +1,6 @@
 /** What an engine has counted on its links, at one moment. Both engines, and the app for hosts without an agent, give this. */
 import type { PathReading } from '../../totem/links/path-reading.ts';
-import type { MachineLoad } from '../readers/machine-questions.ts';
+import type { MachineLoad } from '../../tool-output/machine-questions.ts';
 
 export interface LinkReading {
   readonly paths: readonly PathReading[];

@@ -1,7 +1,7 @@
 /** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
 import { nameConfVersion } from '../../conf/version-words.ts';
 import { findingsIn, type ReportedState } from '../node/reported.ts';
-import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
+import type { InterfaceAddress, MachineLoad } from '../../tool-output/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Hold } from './hold.ts';
 import { absent, known, knownOrAbsent, NOT_COLLECTED, unreadable } from './observation.ts';

@@ -1,6 +1,6 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
 import { BUNDLED } from '../../quorum/engine-kind.ts';
-import type { InterfaceAddress } from '../readers/machine-questions.ts';
+import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
 import { valueOf, NOT_COLLECTED, type Observation } from './observation.ts';
 import { majorOf, type AdoptedManager, type Major } from './versions.ts';
 

@@ -1,5 +1,5 @@
 /**
- * The known facts about one host, as plain JSON without secrets. agent/core/inspect/observation collects it with a shell, and
+ * The known facts about one host, as plain JSON without secrets. agent/core/read-host/observation collects it with a shell, and
  * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
@@ -8,9 +8,9 @@ import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { SetAsideSummary } from '../set-aside.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreHealth } from '../node/store-fault.ts';
-import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/machine-questions.ts';
-import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
-import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
+import type { InterfaceAddress, LoadCounters, MachineLoad } from '../../tool-output/machine-questions.ts';
+import type { ProxmoxHa } from '../../tool-output/proxmox-ha.ts';
+import type { KnetLink, Pause, RingStatistics } from '../../tool-output/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';

@@ -4,8 +4,8 @@ import type { Result } from '../../result.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { NetworkEvidence } from '../link-causes/evidence.ts';
 import type { DiskFacts } from '../node/facts.ts';
-import type { Pause } from '../readers/read-cmap.ts';
-import type { VmNeeds, VmSupport } from '../readers/vm-support.ts';
+import type { Pause } from '../../tool-output/read-cmap.ts';
+import type { VmNeeds, VmSupport } from '../../tool-output/vm-support.ts';
 
 /** Null stands for a program that is not installed, or did not answer. */
 export type Versions = Readonly<

@@ -1,9 +1,9 @@
 /** The facts by which the checks measure outcomes directly. They are missing in older captures and recordings. */
 import type { Transfers } from '../../conf/datacenter.ts';
-import type { HostNames } from '../readers/host-names.ts';
-import type { PeerLogin } from '../readers/peer-logins.ts';
-import type { PmxcfsView } from '../readers/proxmox-members.ts';
-import type { SshServer } from '../readers/ssh-server.ts';
+import type { HostNames } from '../../tool-output/host-names.ts';
+import type { PeerLogin } from '../../tool-output/peer-logins.ts';
+import type { PmxcfsView } from '../../tool-output/proxmox-members.ts';
+import type { SshServer } from '../../tool-output/ssh-server.ts';
 import type { HaRules, Ties } from './ha-rules.ts';
 
 export interface OutcomeValues {

@@ -3,7 +3,7 @@ import { familyOf, plainAddress } from '../../conf/address.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
-import { runtimeMembers } from '../readers/read-cmap.ts';
+import { runtimeMembers } from '../../tool-output/read-cmap.ts';
 import type { Device, NodeCabling } from './cabling.ts';
 
 const shortName = (name: string): string => name.toLowerCase().replace(/\..*/, '');

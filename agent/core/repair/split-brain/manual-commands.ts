@@ -1,6 +1,6 @@
 /** The commands for the nodes of a split brain that the app cannot reach. They are short, because they are typed at a console. */
 import { listed } from '../../conf/named-node.ts';
-import { PVE_DATABASE } from '../../health/readers/pve-database.ts';
+import { PVE_DATABASE } from '../../tool-output/pve-database.ts';
 import { quote } from '../../shell-word.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { ClusterKind } from '../evidence.ts';

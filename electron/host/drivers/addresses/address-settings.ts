@@ -3,7 +3,7 @@ import { formatCidr } from '../../../../agent/core/changes/addresses/cidr.ts';
 import type { AddressChangePlan, NodePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import { setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { spareLink } from '../../../../agent/core/conf/link-edits.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { asVariables } from '../adopted/trial/timer-settings.ts';

@@ -12,7 +12,7 @@ import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
-import { sharedTextOf, diskTextOf } from '../../inspect/host-reading.ts';
+import { sharedTextOf, diskTextOf } from '../../read-host/host-reading.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';

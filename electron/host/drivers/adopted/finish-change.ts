@@ -7,11 +7,11 @@ import { findDrift, isRunningConf } from '../../../../agent/core/conf/running-co
 import { nameVersion } from '../../../../agent/core/conf/version-words.ts';
 import { isQuorateHost, listMemberIds, runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
-import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/health/readers/pve-database.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/tool-output/pve-database.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import type { ClusterMember } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
-import { clusterTextOf, diskTextOf, runningKeysWithSecret, type HostReading } from '../../inspect/host-reading.ts';
+import { clusterTextOf, diskTextOf, runningKeysWithSecret, type HostReading } from '../../read-host/host-reading.ts';
 import { STACK_SHELL } from '../../node-scripts/scripts.ts';
 import type { DriverContext } from '../driver.ts';
 import { surveyCluster, unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';

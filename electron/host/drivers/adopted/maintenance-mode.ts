@@ -1,7 +1,7 @@
 /** Disarms high availability (HA) at the administrator's request, in the same way as a change does, and arms it again. */
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { HaView } from '../../api.ts';
-import { runOn, type Member } from '../../inspect/ask-members.ts';
+import { runOn, type Member } from '../../read-host/ask-members.ts';
 import { HA_SHELL } from '../../node-scripts/scripts.ts';
 import { formatNote } from '../../task-log/change-notes.ts';
 import type { Disarmed } from './active-ha.ts';

@@ -2,8 +2,8 @@
 import { isQuorateHost, lacksSharedConf } from '../../../../agent/core/health/observation/host-state.ts';
 import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
-import type { Member } from '../../inspect/ask-members.ts';
-import type { HostReading } from '../../inspect/host-reading.ts';
+import type { Member } from '../../read-host/ask-members.ts';
+import type { HostReading } from '../../read-host/host-reading.ts';
 
 /** The part of the fleet that a question to the members needs. */
 export interface ObservedFleet {

@@ -10,9 +10,9 @@ import {
   packageOf,
 } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
-import { runtimeMembers } from '../../../../agent/core/health/readers/read-cmap.ts';
+import { runtimeMembers } from '../../../../agent/core/tool-output/read-cmap.ts';
 import type { ClusterState } from '../../api.ts';
-import { diskTextOf, clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { diskTextOf, clusterTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 
 const addressOf = ({ addresses, name }: ReturnType<typeof model>['nodelist'][number]): string =>

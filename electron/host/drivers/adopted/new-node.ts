@@ -11,7 +11,7 @@ import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
-import type { HostReading } from '../../inspect/host-reading.ts';
+import type { HostReading } from '../../read-host/host-reading.ts';
 import {
   chooseLinkAddresses,
   findUnresolved,

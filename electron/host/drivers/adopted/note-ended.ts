@@ -1,7 +1,7 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
 import { valueOf, statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import { isFinished } from '../../../../agent/core/health/observation/trial-state.ts';
-import { clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { clusterTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';

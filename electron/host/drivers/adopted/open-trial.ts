@@ -7,7 +7,7 @@ import { valueOf } from '../../../../agent/core/health/observation/observation.t
 import { hasStoppedTimer } from '../../../../agent/core/health/observation/stopped-timer.ts';
 import type { EndedApply } from '../../api.ts';
 import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
-import { clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { clusterTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import { checkGate } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';

@@ -29,7 +29,7 @@ import { findDrift } from '../../../../agent/core/conf/running-conf.ts';
 import { pmxcfsVersionOf } from '../../../../agent/core/conf/pmxcfs-version.ts';
 import { err, ok, type Result } from '../../../../agent/core/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterMember, ClusterState } from '../../api.ts';
-import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import { whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 
 export interface PlanSurvey {

@@ -4,7 +4,7 @@ import { isMarkOf } from '../../../../agent/core/health/cluster/off-nodes.ts';
 import { runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import type { ClusterMember, ClusterView } from '../../api.ts';
 import { newestVersionOf, type OffMarks, type OffRecord } from '../../fleet/off-marks.ts';
-import { diskTextOf, runningKeysWithSecret } from '../../inspect/host-reading.ts';
+import { diskTextOf, runningKeysWithSecret } from '../../read-host/host-reading.ts';
 import type { DriverContext } from '../driver.ts';
 import { listUnversionedSince } from '../off-nodes/check-change.ts';
 import { finishChange } from './finish-change.ts';

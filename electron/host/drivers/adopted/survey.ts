@@ -18,8 +18,8 @@ import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
-import { runningKeysWithSecret, diskTextOf, clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { managerOf, whyReadOnly } from '../../read-host/adopted-cluster.ts';
+import { runningKeysWithSecret, diskTextOf, clusterTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
 export interface SurveyedNode {

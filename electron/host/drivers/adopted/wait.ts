@@ -5,7 +5,7 @@ import { listMemberIds, isQuorateHost } from '../../../../agent/core/health/obse
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
-import type { HostReading } from '../../inspect/host-reading.ts';
+import type { HostReading } from '../../read-host/host-reading.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 

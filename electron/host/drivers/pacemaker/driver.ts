@@ -1,5 +1,5 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
-import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
+import { askFailureForecast, askForecast } from '../../read-host/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { openAdoptedCluster } from '../addresses/adopted-cluster.ts';
 import { changeAddressesWith } from '../addresses/change-addresses.ts';

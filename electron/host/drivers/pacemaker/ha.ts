@@ -4,7 +4,7 @@ import { clearedWords, hasError, isCleared, readMonitor } from '../../../../agen
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaView } from '../../api.ts';
-import { askMembers, runOn, type Member } from '../../inspect/ask-members.ts';
+import { askMembers, runOn, type Member } from '../../read-host/ask-members.ts';
 import type { Answers } from '../driver.ts';
 import { membersOf, type ObservedFleet } from '../adopted/members.ts';
 import { NO_HA_RUNS, type HaAnswer } from '../adopted/maintenance-mode.ts';

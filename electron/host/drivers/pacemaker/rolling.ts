@@ -1,13 +1,13 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
 import { counted } from '../../../../agent/core/counted.ts';
-import { textOf } from '../../../../agent/core/health/readers/sections.ts';
+import { textOf } from '../../../../agent/core/tool-output/sections.ts';
 import { withMachineObstacles } from '../../../../agent/core/pacemaker/machine-files.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../../agent/core/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok } from '../../../../agent/core/result.ts';
 import { sentence, type SeenNode } from '../../../../agent/core/rolling/facts.ts';
 import type { HaView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import type { Workloads } from '../adopted/rolling/edge.ts';
 import type { NodeLook } from '../adopted/rolling/node-scripts.ts';

@@ -2,7 +2,7 @@
 import type { ConfiguredGuest } from '../../../../agent/core/health/missing-workloads.ts';
 import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { runOn } from '../../inspect/ask-members.ts';
+import { runOn } from '../../read-host/ask-members.ts';
 
 const ANSWER_MS = 20_000;
 

@@ -4,7 +4,7 @@ import { messageOf } from '../../../../agent/core/result.ts';
 import type { GuestsRequest, GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected } from '../../fleet/remote-host.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
 import type { Running } from '../../operations.ts';
 import type { Features, DriverContext } from '../driver.ts';
 import { hostOfNode, labelOf, sshOfNode, startGuestOperation } from '../guest-operation.ts';

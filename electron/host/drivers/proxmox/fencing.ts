@@ -3,7 +3,7 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import { findManager, quorateOf, haOf, type HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import { packageOf } from '../../../../agent/core/health/observation/host-state.ts';
-import { frozenOn } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { frozenOn } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
 
 /**

@@ -11,7 +11,7 @@ import { confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.t
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { parseDetails, sanitized } from '../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../api.ts';
-import { askMembers, runOn } from '../../inspect/ask-members.ts';
+import { askMembers, runOn } from '../../read-host/ask-members.ts';
 import type { Answers } from '../driver.ts';
 import { guestGone, guestName, sshOfNode } from '../guest-operation.ts';
 import { membersOf } from '../adopted/members.ts';

@@ -9,7 +9,7 @@ import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { AGENT_FAILED_SILENTLY } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { GuestView } from '../../api.ts';
-import { askMembers, type Member } from '../../inspect/ask-members.ts';
+import { askMembers, type Member } from '../../read-host/ask-members.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 
 /** GET /cluster/resources: extract_vm_stats in PVE/API2Tools.pm of pve-manager. */

@@ -1,7 +1,7 @@
 /** Reads the rules of Proxmox VE's HA and its older groups from its API. Pure. */
 import * as z from 'zod';
 import type { AffinityRule } from '../../../../agent/core/health/observation/ha-rules.ts';
-import { readGroups, toAffinityRule } from '../../../../agent/core/inspect/observation/proxmox-rules.ts';
+import { readGroups, toAffinityRule } from '../../../../agent/core/read-host/observation/proxmox-rules.ts';
 import { sanitized } from '../../agent/received.ts';
 import { flag, type HaStatus, type Service } from './ha-status.ts';
 

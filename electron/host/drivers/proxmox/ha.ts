@@ -4,7 +4,7 @@ import { findManager, isHaDisarmed } from '../../../../agent/core/health/cluster
 import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askMembers, runOn } from '../../inspect/ask-members.ts';
+import { askMembers, runOn } from '../../read-host/ask-members.ts';
 import type { Answers } from '../driver.ts';
 import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';
 import { HA_IS_DISARMED, HA_QUEUED, NO_HA_RUNS, switchHa, type HaAnswer } from '../adopted/maintenance-mode.ts';

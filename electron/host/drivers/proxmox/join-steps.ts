@@ -7,7 +7,7 @@ import { hintAtBan } from '../../../../agent/os/ssh-ban.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
-import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { PROXMOX_DATABASE_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';

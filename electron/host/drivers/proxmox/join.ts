@@ -6,7 +6,7 @@ import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts
 import { runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanJoin } from '../adopted/membership/operations.ts';

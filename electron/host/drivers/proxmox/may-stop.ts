@@ -7,7 +7,7 @@ import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import { whyRefused } from './guest-progress.ts';
 import { judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';

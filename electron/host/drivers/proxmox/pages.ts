@@ -4,8 +4,8 @@
  */
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { ClusterView, GuestView, HaView } from '../../api.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
-import type { HostReading } from '../../inspect/host-reading.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
+import type { HostReading } from '../../read-host/host-reading.ts';
 import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';
 import { filesIn, LIST_CARDS, LIST_GUESTS, readResources, withAddresses } from './guests.ts';
 import { proxmoxHaView } from './ha-view.ts';

@@ -5,7 +5,7 @@ import { listNames } from '../../../../agent/core/conf/named-node.ts';
 import { sectionsAt } from '../../../../agent/core/conf/syntax.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
-import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';

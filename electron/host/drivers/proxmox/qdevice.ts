@@ -6,7 +6,7 @@ import { addressesOf } from '../../../../agent/core/health/observation/host-stat
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
-import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { QDevicePlanners } from '../adopted/membership/operations.ts';

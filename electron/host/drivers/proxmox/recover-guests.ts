@@ -8,7 +8,7 @@ import { isOrAre } from '../../../../agent/core/counted.ts';
 import { findManager } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
-import { frozenOn, type HaManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { frozenOn, type HaManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Starts } from '../driver.ts';

@@ -3,7 +3,7 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { mayGoOnElsewhere } from '../../../../agent/core/quorum/absent-votes.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanRemoval } from '../adopted/membership/operations.ts';

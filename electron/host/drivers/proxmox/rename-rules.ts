@@ -5,7 +5,7 @@ import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.t
 import { hasAddress, hasName, HOSTS_FILE, parseHostsLine } from '../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { counted } from '../../../../agent/core/counted.ts';
-import type { ProxmoxHa } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import type { ProxmoxHa } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { failOn } from '../adopted/membership/procedure.ts';

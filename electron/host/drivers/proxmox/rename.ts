@@ -5,7 +5,7 @@ import { setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
 import { hostnameOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
-import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { NODE_SHELL, RENAME_PROXMOX_SHELL, RENAME_TRACES_SHELL } from '../../node-scripts/scripts.ts';

@@ -9,7 +9,7 @@ import {
   forbiddingSetting,
   forwardingScript,
   noForwardingWords,
-} from '../../../../agent/core/health/readers/ssh-forwarding.ts';
+} from '../../../../agent/core/tool-output/ssh-forwarding.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import {

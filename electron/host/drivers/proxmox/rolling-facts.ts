@@ -5,10 +5,10 @@ import {
   whyNotMigrated,
   withPartners,
 } from '../../../../agent/core/health/cluster/ha-placement.ts';
-import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/health/readers/proxmox-guests.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/tool-output/proxmox-guests.ts';
 import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { isOn, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
-import { textOf, type Question } from '../../../../agent/core/health/readers/sections.ts';
+import { textOf, type Question } from '../../../../agent/core/tool-output/sections.ts';
 import { ok } from '../../../../agent/core/result.ts';
 import type { SeenCluster, SeenGuest, SeenNode } from '../../../../agent/core/rolling/facts.ts';
 import type { StandbyForecast } from '../../../../agent/core/rolling/ha-forecast.ts';

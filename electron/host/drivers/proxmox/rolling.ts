@@ -1,10 +1,10 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
-import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/health/readers/proxmox-guests.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/tool-output/proxmox-guests.ts';
 import { err, ok } from '../../../../agent/core/result.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import type { Workloads } from '../adopted/rolling/edge.ts';
 import { surveyCluster } from '../adopted/survey.ts';

@@ -6,8 +6,8 @@ import { listMemberIds } from '../../../../agent/core/health/observation/host-st
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { ProcedurePlan } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
-import { diskTextOf } from '../../inspect/host-reading.ts';
+import { LOCAL_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
+import { diskTextOf } from '../../read-host/host-reading.ts';
 import { noSuchNode, type Features } from '../driver.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';

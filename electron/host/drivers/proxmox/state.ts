@@ -1,5 +1,5 @@
 /** Asks Proxmox VE for its guests, its HA and HA's rules in one command. Pure: makes the script and reads its answer. */
-import { readManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { readManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { LIST_GUESTS, readResources } from './guests.ts';
 import type { GuestView } from '../../api.ts';
 import { readHaRules, type RuledHa } from './ha-rules.ts';

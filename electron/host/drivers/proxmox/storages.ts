@@ -4,7 +4,7 @@ import { quote } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { ClusterStorages, StorageReport, StoredVolume } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askMembers } from '../../inspect/ask-members.ts';
+import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf, silentNodes } from '../adopted/members.ts';
 
 /** GET /cluster/resources: extract_storage_stats in PVE/API2Tools.pm of pve-manager. */

@@ -15,7 +15,7 @@ import {
   type FixOutcome,
   type FreshFacts,
 } from '../../../../agent/core/health/fix-outcome.ts';
-import { hasRefusedLogin } from '../../../../agent/core/inspect/observation/outcomes.ts';
+import { hasRefusedLogin } from '../../../../agent/core/read-host/observation/outcomes.ts';
 import { throwIfCancelled } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { HostFacts } from '../../../../agent/core/health/cluster/facts.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { familyOf, specialOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
-import { listFindings } from '../../../../agent/core/health/checks/check.ts';
+import { listFindings } from '../../../../agent/core/health/checks/answers.ts';
 import { isMembershipChanging } from '../../../../agent/core/health/cluster/partitions.ts';
 import { assessCluster, type Assessment } from '../../../../agent/core/health/cluster/assess.ts';
 import { listReporters, type ObservedHost } from '../../../../agent/core/health/cluster/identify.ts';
@@ -18,7 +18,7 @@ import {
   type Answer,
   type Answers,
   type Question,
-} from '../../../../agent/core/health/readers/sections.ts';
+} from '../../../../agent/core/tool-output/sections.ts';
 import { findRemoteNode } from '../../../../agent/core/health/topology/remote-nodes.ts';
 import { rosterOf } from '../../../../agent/core/repair/roster.ts';
 import { diskConfOf, sharedConfOf, engineOf, listWorkingLinks } from '../../../../agent/core/repair/host.ts';
@@ -38,10 +38,10 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshArguments } from '../../fleet/ssh-command.ts';
 import { dialectOf } from '../../../../agent/core/health/observation/versions.ts';
-import { readObservation } from '../../../../agent/core/inspect/observation/read-observation.ts';
+import { readObservation } from '../../../../agent/core/read-host/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
-import { listNetworkQuestions, readNetwork } from '../../../../agent/core/inspect/checkup/network-questions.ts';
+import { listNetworkQuestions, readNetwork } from '../../../../agent/core/read-host/full-check/network-questions.ts';
 import { formatCaDigest, listLookupQuestions, listStateQuestions, OF_UNWATCHED, type Lookups } from './questions.ts';
 import {
   readCaDigest,

@@ -1,14 +1,14 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
 import { HIDE_KEY_SED } from '../../../../agent/core/conf/inline-key.ts';
-import { formatLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
-import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/core/health/readers/sections.ts';
-import { pickQuestions } from '../../../../agent/core/inspect/observation/questions.ts';
+import { formatLookups } from '../../../../agent/core/tool-output/machine-questions.ts';
+import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/core/tool-output/sections.ts';
+import { pickQuestions } from '../../../../agent/core/read-host/observation/questions.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { READ_CIB } from '../../../../agent/core/pacemaker/read-cib.ts';
 import { ENTER_MOUNT_POINT } from '../../../../agent/core/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/core/repair/file-causes.ts';
-import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/core/health/readers/pve-database.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/core/tool-output/pve-database.ts';
 import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';

@@ -2,8 +2,8 @@
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import * as z from 'zod';
-import type { Answer } from '../../../../agent/core/health/readers/sections.ts';
-import { readManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import type { Answer } from '../../../../agent/core/tool-output/sections.ts';
+import { readManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/core/conf/watchdogs/fencing-properties.ts';
 import { configurationIn } from '../../../../agent/core/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/core/pacemaker/xml.ts';

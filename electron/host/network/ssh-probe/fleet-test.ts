@@ -5,7 +5,7 @@ import type { NetworkTestRequest } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
-import { clusterTextOf } from '../../inspect/host-reading.ts';
+import { clusterTextOf } from '../../read-host/host-reading.ts';
 import { clusterParticipants, freeParticipants, type Host, type Participant } from '../participants.ts';
 import type { SshHost, SshTest } from './measure-over-ssh.ts';
 import type { PathKey } from './paths.ts';

@@ -1,7 +1,7 @@
 /** The facts of a host that decide how it takes part in a network test without the agent. Pure. */
 import { familyOf, specialOf } from '../../../../agent/core/conf/address.ts';
 import { machineScript, plainAddress, readMachine } from '../../../../agent/core/conf/index.ts';
-import { readAddresses } from '../../../../agent/core/health/readers/machine-questions.ts';
+import { readAddresses } from '../../../../agent/core/tool-output/machine-questions.ts';
 import type { OwnAddress } from '../../../../agent/rpc/api.ts';
 import { NETWORK_FACTS_SHELL, NODE_SHELL } from '../../node-scripts/scripts.ts';
 import { isInterpreter, type Interpreter } from './protocol.ts';

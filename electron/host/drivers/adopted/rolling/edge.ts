@@ -4,7 +4,7 @@ import {
   askScript,
   readSections,
   type Question as ShellQuestion,
-} from '../../../../../agent/core/health/readers/sections.ts';
+} from '../../../../../agent/core/tool-output/sections.ts';
 import { err, messageOf, ok, type Result } from '../../../../../agent/core/result.ts';
 import {
   sentence,
@@ -28,7 +28,7 @@ import { runReading } from '../../../command-scope.ts';
 import { checkCluster } from '../../../fleet/check-cluster.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
-import { runOn } from '../../../inspect/ask-members.ts';
+import { runOn } from '../../../read-host/ask-members.ts';
 import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
 import type { RollingEdge } from '../../../rolling/app-led.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';

@@ -1,5 +1,5 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
-import { textOf, type Answers, type Question } from '../../../../../agent/core/health/readers/sections.ts';
+import { textOf, type Answers, type Question } from '../../../../../agent/core/tool-output/sections.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
 import { err, ok, type Result } from '../../../../../agent/core/result.ts';
 import type { SeenNode } from '../../../../../agent/core/rolling/facts.ts';

@@ -9,7 +9,7 @@ import { effectiveTimers, model, parse } from '../../../../../agent/core/conf/in
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { nameVersion } from '../../../../../agent/core/conf/version-words.ts';
 import { runReading } from '../../../command-scope.ts';
-import { runningKeysWithSecret, type HostReading } from '../../../inspect/host-reading.ts';
+import { runningKeysWithSecret, type HostReading } from '../../../read-host/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';

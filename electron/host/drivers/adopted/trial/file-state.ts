@@ -3,7 +3,7 @@ import { setConfigVersion } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { hasOrHave, isOrAre } from '../../../../../agent/core/counted.ts';
 import { isQuorateHost, runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
-import { clusterTextOf, type HostReading } from '../../../inspect/host-reading.ts';
+import { clusterTextOf, type HostReading } from '../../../read-host/host-reading.ts';
 
 export interface SeenNode {
   readonly name: string;

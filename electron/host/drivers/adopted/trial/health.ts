@@ -29,10 +29,10 @@ import {
 } from '../../../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { guestName } from '../../../../../agent/core/rolling/facts.ts';
-import { askMembers, type Member } from '../../../inspect/ask-members.ts';
+import { askMembers, type Member } from '../../../read-host/ask-members.ts';
 import { isFinished } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { runReading } from '../../../command-scope.ts';
-import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../../inspect/host-reading.ts';
+import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../../read-host/host-reading.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { LIST_GUESTS, readResources } from '../../proxmox/guests.ts';
 import type { SurveyedNode } from '../survey.ts';

@@ -6,7 +6,7 @@ import type { TimerChange } from '../../../../../agent/core/conf/watchdogs/depen
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { runsDaemonOf } from '../../../../../agent/core/health/baseline/from-observation.ts';
 import { valueOf, type Observation } from '../../../../../agent/core/health/observation/observation.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { NativeChange } from '../../../api/commands.ts';
 import type { Disarmed } from '../active-ha.ts';

@@ -10,10 +10,10 @@ import {
 } from '../../../../../agent/core/health/baseline/preflight.ts';
 import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
-import { NO_KEY } from '../../../../../agent/core/health/readers/machine-questions.ts';
+import { NO_KEY } from '../../../../../agent/core/tool-output/machine-questions.ts';
 import type { Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import { diskTextOf, runningKeysWithSecret } from '../../../inspect/host-reading.ts';
+import { diskTextOf, runningKeysWithSecret } from '../../../read-host/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 

@@ -2,7 +2,7 @@
 import type { Method } from '../../../../../agent/core/conf/effects.ts';
 import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
 import type { TimerChange } from '../../../../../agent/core/conf/watchdogs/dependent-timers.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Disarmed } from '../active-ha.ts';
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { within } from '../../../../../agent/os/wait.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import {
   trialBaseline,
   type TrialBaseline,

@@ -16,7 +16,7 @@ import type { Procedure, Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
-import { sharedTextOf, diskTextOf } from '../../../inspect/host-reading.ts';
+import { sharedTextOf, diskTextOf } from '../../../read-host/host-reading.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import { nodesWithHa } from '../fencing.ts';

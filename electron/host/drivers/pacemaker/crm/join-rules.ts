@@ -2,7 +2,7 @@
 import { linksOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
-import type { InterfaceAddress } from '../../../../../agent/core/health/readers/machine-questions.ts';
+import type { InterfaceAddress } from '../../../../../agent/core/tool-output/machine-questions.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { CRM_LOCK, isAtLeast, QDEVICE_DIRECTORY, SYNCED_PATHS, usesCsync2, type CrmFacts } from './facts.ts';

@@ -1,9 +1,9 @@
 /** Asks the members which tool manages their cluster. The observation may lack an answer, because crmsh starts slowly on a busy node. */
-import { TOOL_SIGNS } from '../../../../../agent/core/inspect/observation/questions.ts';
-import { readToolSigns } from '../../../../../agent/core/inspect/observation/read-observation.ts';
+import { TOOL_SIGNS } from '../../../../../agent/core/read-host/observation/questions.ts';
+import { readToolSigns } from '../../../../../agent/core/read-host/observation/read-observation.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import type { AdoptedManager } from '../../../api.ts';
-import { chooseTool } from '../../../inspect/cluster-tool.ts';
+import { chooseTool } from '../../../read-host/cluster-tool.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import type { PacemakerTool } from './member-facts.ts';
 

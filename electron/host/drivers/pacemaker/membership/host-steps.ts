@@ -2,7 +2,7 @@
 import { configVersionOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
-import { LOCAL_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { LOCAL_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { HostAction, HostStep } from '../../adopted/membership/procedure.ts';

@@ -3,7 +3,7 @@ import { listGaps } from '../../../../../agent/core/health/observation/host-stat
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../api.ts';
-import type { HostReading } from '../../../inspect/host-reading.ts';
+import type { HostReading } from '../../../read-host/host-reading.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { HAS_PACEMAKER_KEY, STACK_UNITS } from './host-steps.ts';
 

@@ -3,7 +3,7 @@ import { cmapOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check, Confirmation } from '../../../api.ts';
-import { diskTextOf, type HostReading } from '../../../inspect/host-reading.ts';
+import { diskTextOf, type HostReading } from '../../../read-host/host-reading.ts';
 import { failOn } from '../../adopted/membership/procedure.ts';
 import { isAtLeast, type PcsHost } from './facts.ts';
 

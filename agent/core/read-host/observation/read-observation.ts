@@ -23,11 +23,11 @@ import {
   readKeyBytes,
   readKeyDigest,
   readLoadCounters,
-} from '../../health/readers/machine-questions.ts';
-import { readProxmoxHa } from '../../health/readers/proxmox-ha.ts';
-import { readCabling } from '../../health/readers/read-cabling.ts';
-import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../health/readers/read-cmap.ts';
-import { NO_FILE, textOf, outputOf, type Answer } from '../../health/readers/sections.ts';
+} from '../../tool-output/machine-questions.ts';
+import { readProxmoxHa } from '../../tool-output/proxmox-ha.ts';
+import { readCabling } from './read-cabling.ts';
+import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../tool-output/read-cmap.ts';
+import { NO_FILE, textOf, outputOf, type Answer } from '../../tool-output/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';

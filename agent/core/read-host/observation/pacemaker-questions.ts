@@ -2,7 +2,7 @@
 import { runsPacemaker } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import type { PcsdStates } from '../../health/observation/pacemaker-settings.ts';
-import { NO_FILE, textOf, type Answer, type Question } from '../../health/readers/sections.ts';
+import { NO_FILE, textOf, type Answer, type Question } from '../../tool-output/sections.ts';
 import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
 

@@ -3,7 +3,7 @@ import { familyOf } from '../../conf/address.ts';
 import { model, parse, type ConfNode, type CorosyncConf } from '../../conf/index.ts';
 import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../../health/observation/configured-cluster.ts';
-import { readCmap } from '../../health/readers/read-cmap.ts';
+import { readCmap } from '../../tool-output/read-cmap.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { readCfgTool, type QuorumTool } from '../observation/read-tools.ts';
 import { readHostStatus, toSentConf, type HostStatus, type SentConf, type SentHost } from './sent-hosts.ts';

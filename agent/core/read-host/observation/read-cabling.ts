@@ -1,7 +1,7 @@
 /** Reads the network devices of a host from ip(8), sysfs and a running lldpd. Pure. */
 import * as z from 'zod';
 import { plainAddress } from '../../conf/address.ts';
-import type { Cabling, Device, Neighbor } from '../topology/cabling.ts';
+import type { Cabling, Device, Neighbor } from '../../health/topology/cabling.ts';
 
 /** The firmware of AWS, Google Cloud and Azure. */
 const CLOUD_SIGNS = 'Amazon EC2|Google|7783-7084-3265-9085-8269-3286-77';

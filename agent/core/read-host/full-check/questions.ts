@@ -5,10 +5,10 @@
 import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
-import { formatLookups, hangScript } from '../../health/readers/machine-questions.ts';
-import type { Question, Answers } from '../../health/readers/sections.ts';
-import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
-import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
+import { formatLookups, hangScript } from '../../tool-output/machine-questions.ts';
+import type { Question, Answers } from '../../tool-output/sections.ts';
+import { forwardingScript } from '../../tool-output/ssh-forwarding.ts';
+import { VM_SUPPORT_SCRIPT } from '../../tool-output/vm-support.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { listNetworkQuestions } from './network-questions.ts';

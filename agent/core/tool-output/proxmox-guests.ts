@@ -3,7 +3,7 @@
  * A pid file outlives a killed QEMU, and its pid may be reused. So a process is a VM only if its own arguments name the VM's pid file,
  * as in vm_running_locally of qemu-server.
  */
-import { quote } from '../../shell-word.ts';
+import { quote } from '../shell-word.ts';
 
 /** Prints the cmdline file of each candidate. The scope is searched too, because "qm stop" deletes the pid file without a check. */
 const listCandidates = (vmid: string): string =>

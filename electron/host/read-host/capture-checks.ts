@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { HIDDEN_KEY } from '../../../agent/core/conf/inline-key.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
-import { textOf, type Answers } from '../../../agent/core/health/readers/sections.ts';
+import { textOf, type Answers } from '../../../agent/core/tool-output/sections.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
 
 /** Stands for the sections whose names are unknown, because they are missing as a whole. */

@@ -1,5 +1,5 @@
 /** Asks a node's sshd whether it forwards sockets for root, which a live migration needs. It changes nothing. Pure. */
-import { quote } from '../../shell-word.ts';
+import { quote } from '../shell-word.ts';
 
 /** `client`: the name or address of another node, because a Match block may apply to it. Prints nothing when sshd cannot tell. */
 export const forwardingScript = (client: string): string => `PATH=$PATH:/usr/sbin:/sbin

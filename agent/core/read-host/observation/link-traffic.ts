@@ -1,6 +1,6 @@
 /** knet does not name its active link, but counts the data packets of each link apart from its heartbeats. Pure. */
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
-import type { KnetLink } from '../../health/readers/read-cmap.ts';
+import type { KnetLink } from '../../tool-output/read-cmap.ts';
 
 const describeStates = (links: readonly KnetLink[]): string =>
   links.map(({ connected, downs, link, peer }) => `${peer} ${link} ${connected} ${downs}`).join();

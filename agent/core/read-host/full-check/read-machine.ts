@@ -1,7 +1,7 @@
 /** Reads the answers of a check-up about the network, the disks and the pauses of a node. Pure. */
 import type { NetworkInterface, OnDemandValues, PingedPath } from '../../health/observation/on-demand.ts';
-import type { InterfaceAddress } from '../../health/readers/machine-questions.ts';
-import type { Pause } from '../../health/readers/read-cmap.ts';
+import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
+import type { Pause } from '../../tool-output/read-cmap.ts';
 import { storageTraffic } from '../../probe/storage-traffic.ts';
 
 const rowsOf = (text: string): string[][] =>

@@ -19,10 +19,10 @@ import {
   type Observation,
 } from '../../health/observation/observation.ts';
 import type { OnDemandValues, VmFacts } from '../../health/observation/on-demand.ts';
-import { readLookups } from '../../health/readers/machine-questions.ts';
-import { textOf, type Answer, type Answers } from '../../health/readers/sections.ts';
-import { forbiddingSetting } from '../../health/readers/ssh-forwarding.ts';
-import { readVmSupport } from '../../health/readers/vm-support.ts';
+import { readLookups } from '../../tool-output/machine-questions.ts';
+import { textOf, type Answer, type Answers } from '../../tool-output/sections.ts';
+import { forbiddingSetting } from '../../tool-output/ssh-forwarding.ts';
+import { readVmSupport } from '../../tool-output/vm-support.ts';
 import { messageOf } from '../../result.ts';
 import { readVersions } from '../../updates/versions.ts';
 import { readNetwork } from './network-questions.ts';

@@ -4,7 +4,7 @@ import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { defaultTransport, isExample, toMembers } from '../../health/observation/configured-cluster.ts';
 import type { EngineStatus, LinkStatus, MemberStatus, QuorumStatus } from '../../health/observation/engine-status.ts';
 import { hasLostProvider } from '../../health/observation/host-state.ts';
-import { runtimeMembers, type KnetLink } from '../../health/readers/read-cmap.ts';
+import { runtimeMembers, type KnetLink } from '../../tool-output/read-cmap.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { nodeId } from '../../totem/ids.ts';
 import type { QuorumTool, ToolLink } from './read-tools.ts';

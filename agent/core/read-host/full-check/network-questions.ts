@@ -1,6 +1,6 @@
 /** The commands that show why a Corosync link is down, and their reader. They change nothing. Pure. */
 import { plainAddress } from '../../conf/address.ts';
-import { textOf, type Answers, type Question } from '../../health/readers/sections.ts';
+import { textOf, type Answers, type Question } from '../../tool-output/sections.ts';
 import type { ConfiguredAddress, NetworkEvidence, Route } from '../../health/link-causes/evidence.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { visibleText } from '../../visible-text.ts';

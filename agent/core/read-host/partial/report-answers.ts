@@ -1,5 +1,5 @@
 /** Rewrites the parts of a report as the answers that `readObservation` reads. Pure. */
-import type { Answer } from '../../health/readers/sections.ts';
+import type { Answer } from '../../tool-output/sections.ts';
 import type { Excerpt } from '../../intake/reports.ts';
 import { DAEMONS, PACKAGES } from '../observation/questions.ts';
 

@@ -3,7 +3,7 @@
  * the texts from here, with their inline key. These never leave the back end. Pure.
  */
 import { isProxmox, runningKeysOf } from '../../../agent/core/health/observation/host-state.ts';
-import type { Secrets } from '../../../agent/core/inspect/observation/read-observation.ts';
+import type { Secrets } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 
 export interface HostReading {

@@ -1,6 +1,6 @@
 /** Asks a host for the settings that rarely change, and that only the health check and the fencing timers need. Pure. */
 import type { HostSettings, SbdDetails } from '../../health/observation/settings.ts';
-import { NO_FILE } from '../../health/readers/sections.ts';
+import { NO_FILE } from '../../tool-output/sections.ts';
 import { secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import { LOADS_SOFTDOG } from '../../conf/watchdogs/softdog.ts';
 import { SBD_FILES, settingsIn } from '../../pacemaker/fencing/sbd.ts';

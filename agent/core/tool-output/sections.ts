@@ -2,7 +2,7 @@
  * Many questions to a host in one command: each answer between two lines that nothing else can print. What does not
  * answer in time, or is not installed, is one section that says so; the others stand. Pure.
  */
-import { quote } from '../../shell-word.ts';
+import { quote } from '../shell-word.ts';
 
 export interface Question {
   readonly name: string;

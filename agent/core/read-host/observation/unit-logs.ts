@@ -1,6 +1,6 @@
 /** Reads the last log lines of the cluster services that are stopped, and of those that a node which is out depends on. Pure. */
 import { withoutSecrets } from '../../incidents/lines/secrets.ts';
-import { NO_FILE } from '../../health/readers/sections.ts';
+import { NO_FILE } from '../../tool-output/sections.ts';
 
 const UNITS =
   'corosync corosync-qdevice pacemaker pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux pvedaemon pveproxy pvestatd ringmaster-pmxcfs';

@@ -1,6 +1,6 @@
 /** Shell commands that both the live view and the check-up put to a node, and the readers of their answers. */
-import { plainAddress } from '../../conf/address.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { plainAddress } from '../conf/address.ts';
+import { quoteAll } from '../shell-word.ts';
 
 /**
  * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that

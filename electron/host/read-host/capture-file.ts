@@ -1,10 +1,10 @@
 /**
  * The capture file: the answers of nodes to the collector, as plain text. Each node has a header line and then its sections
- * (agent/core/health/readers/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
+ * (agent/core/tool-output/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
  */
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NamedText } from '../../../agent/core/intake/reports.ts';
-import { readSections, textOf, type Answers, type Question } from '../../../agent/core/health/readers/sections.ts';
+import { readSections, textOf, type Answers, type Question } from '../../../agent/core/tool-output/sections.ts';
 import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
 import {

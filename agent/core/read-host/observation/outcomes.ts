@@ -9,16 +9,16 @@ import {
   type Reading,
 } from '../../health/observation/observation.ts';
 import { hasSettled } from '../../health/observation/settled.ts';
-import { HOST_NAMES_SHELL, readHostNames } from '../../health/readers/host-names.ts';
-import { PEER_LOGINS_SHELL, readPeerLogins } from '../../health/readers/peer-logins.ts';
-import { readManager, runsLrm } from '../../health/readers/proxmox-ha.ts';
+import { HOST_NAMES_SHELL, readHostNames } from '../../tool-output/host-names.ts';
+import { PEER_LOGINS_SHELL, readPeerLogins } from '../../tool-output/peer-logins.ts';
+import { readManager, runsLrm } from '../../tool-output/proxmox-ha.ts';
 import {
   PROCESS_GROUPS_SHELL,
   readGivenUp,
   readPmxcfsView,
   readGuestOwners,
-} from '../../health/readers/proxmox-members.ts';
-import { SSH_SERVER_SHELL, readSshServer } from '../../health/readers/ssh-server.ts';
+} from '../../tool-output/proxmox-members.ts';
+import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts';
 import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 

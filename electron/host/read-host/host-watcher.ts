@@ -1,14 +1,14 @@
-/** Keeps the observation of a host up to date, over one connection. agent/core/inspect/observation decides what to ask. */
+/** Keeps the observation of a host up to date, over one connection. agent/core/read-host/observation decides what to ask. */
 import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
-import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
-import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/inspect/observation/outcomes.ts';
-import { pickQuestions, QUESTIONS, type Change } from '../../../agent/core/inspect/observation/questions.ts';
+import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
+import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/read-host/observation/outcomes.ts';
+import { pickQuestions, QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
 import {
   readObservation,
   readSecrets,
   type TimedAnswers,
-} from '../../../agent/core/inspect/observation/read-observation.ts';
+} from '../../../agent/core/read-host/observation/read-observation.ts';
 import {
   findChanges,
   isBlocked,
@@ -16,7 +16,7 @@ import {
   listSignQuestions,
   PMXCFS_SIGNS,
   readsPmxcfs,
-} from '../../../agent/core/inspect/observation/signs.ts';
+} from '../../../agent/core/read-host/observation/signs.ts';
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { toReading, type HostReading } from './host-reading.ts';

@@ -6,7 +6,7 @@ import {
   readSections,
   type Answers,
   type Question,
-} from '../../../agent/core/health/readers/sections.ts';
+} from '../../../agent/core/tool-output/sections.ts';
 import { quote } from '../../../agent/core/shell-word.ts';
 import { runReading } from '../command-scope.ts';
 import { SESSION_SHELL } from '../node-scripts/scripts.ts';

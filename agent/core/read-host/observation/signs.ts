@@ -16,7 +16,7 @@ import {
 } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
-import type { Answer, Question } from '../../health/readers/sections.ts';
+import type { Answer, Question } from '../../tool-output/sections.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
 import { quoteAll } from '../../shell-word.ts';
