@@ -34,7 +34,7 @@ const describeProof = (untested: Unprovoked | undefined): string =>
 
 function formatEntry(fault: Fault, unprovoked: readonly Unprovoked[]): string {
   const { explanation, id, releasedId = id } = fault;
-  const fix = FIX_SUMMARIES[id];
+  const fix = fault.fixSummary ?? FIX_SUMMARIES[id];
   if (fix === undefined) throw new Error(`Add a summary of the fix for "${id}" to build/findings/fixes.json.`);
   const facts = [
     describeEffect(fault),

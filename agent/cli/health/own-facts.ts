@@ -6,7 +6,7 @@ import { loginsRefused } from '../../core/health/faults/ssh.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
 import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';
-import type { Finding } from '../../core/health/finding.ts';
+import { finding, type Finding } from '../../core/health/finding.ts';
 import { verdictOf, type Verdict } from '../../core/health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/full-check/last-checkup.ts';
 import type { Node } from '../../node/node.ts';
@@ -67,8 +67,8 @@ async function findApplyLosses(node: Node): Promise<Finding[]> {
     null,
   );
   if (health?.stage !== 'rollback' || health.losses.length === 0) return [];
-  const message = `The rollback of corosync.conf version ${health.version} is not complete. ${describeLosses(health.losses)}`;
-  return [{ id: 'rollback-incomplete', severity: 'error', message, nodes: [], evidence: [], remedy: null }];
+  const message = `The rollback of corosync.conf version ${health.version} is not complete.`;
+  return [finding('rollback-incomplete', 'error', message, { detail: describeLosses(health.losses) })];
 }
 
 /** The verdict as this node sees it, with the findings of the last check-up. `refusing`: an emptied /etc/pve, the nodes that let no other in, and an incomplete rollback. */

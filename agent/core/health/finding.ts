@@ -31,8 +31,12 @@ export interface FixStep {
 }
 
 export interface Remedy {
-  /** Whole sentences. They do not repeat the commands of the steps. */
+  /** The next step, in whole sentences. They name no button, and do not repeat the commands of the steps. '' when Repair is all it takes. */
   readonly text: string;
+  /** What the administrator must not do, and why, in whole sentences. */
+  readonly doNot?: string;
+  /** The procedure for an administrator who cannot use Repair, in whole sentences. */
+  readonly byHand?: string;
   readonly action?: Action;
   /** A shell command for the node, which is safe to run at any time. */
   readonly command?: string;
@@ -76,12 +80,45 @@ export type Impact = Harm | 'unknown' | 'off' | 'advice';
  */
 export type Fix = 'repair' | 'steps' | 'commands' | 'diagnosis' | 'remedy';
 
+/** The end of a Corosync link on one node. */
+export interface Port {
+  readonly node: string;
+  readonly link: number;
+}
+
+/**
+ * `twice`: it runs on several nodes. `down`: it should run, and does not. `awaits-fencing`: HA starts it only after a node is fenced.
+ * `frozen`: HA does not recover it. `not-promoted`: it runs, but no instance has the promoted role. `failing`: it has failed, and a
+ * node may still run it. `unprotected`: it runs, but would not be recovered after a node failure.
+ */
+export type Fate = 'twice' | 'down' | 'awaits-fencing' | 'frozen' | 'not-promoted' | 'failing' | 'unprotected';
+
+export interface WorkloadFate {
+  /** The id of a resource, or of a guest as HA writes it: `vm:100`. */
+  readonly id: string;
+  readonly fate: Fate;
+  /** With `twice`, the nodes that run it. With `awaits-fencing`, the nodes that must be fenced. */
+  readonly nodes?: readonly string[];
+}
+
+/** A line in which one of the cluster's own tools names the cause, unchanged. */
+export interface Quote extends Evidence {
+  /** The program that wrote it, such as `fence_ipmilan`. */
+  readonly tool: string;
+}
+
 export interface Finding {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
   readonly id: string;
   readonly severity: Severity;
-  /** Whole sentences. */
+  /** One sentence that says what is wrong. */
+  readonly lead: string;
+  /** Further sentences. */
+  readonly detail?: string;
+  /** The lead and the detail. */
   readonly message: string;
+  /** The cause alone, as one sentence, where the lead also says which workloads are down. The presenter counts those itself. */
+  readonly cause?: string;
   /** The same as one clause without a full stop, where a headline or a line of a log needs it. */
   readonly summary?: string;
   /** The names of the nodes that it is about. Empty when it is about the whole cluster. */
@@ -91,6 +128,15 @@ export interface Finding {
   readonly remedy: Remedy | null;
   /** The workloads or links that it is about. */
   readonly subjects?: readonly string[];
+  /** The ports that are faulty. */
+  readonly ports?: readonly Port[];
+  /** The numbers of the links that it is about. */
+  readonly links?: readonly number[];
+  /** The nodes that their watchdogs will reset. */
+  readonly resets?: readonly string[];
+  /** Each workload that it affects. */
+  readonly workloads?: readonly WorkloadFate[];
+  readonly quote?: Quote;
   /** The findings that this one has caused. They are not listed by themselves. */
   readonly effects?: readonly Finding[];
   /** These come from its entry in faults/catalogue.ts. Findings that are not about the health of a cluster have none. */
@@ -143,22 +189,36 @@ export const toFixTarget = ({ check, fault, id, impact, nodes, remedy, subjects 
 /** A pure function. A rule whose facts are unknown finds nothing. */
 export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => readonly Found[];
 
-export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | 'summary'>> {
+type OptionalField = 'cause' | 'detail' | 'links' | 'ports' | 'quote' | 'resets' | 'summary' | 'workloads';
+
+export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | OptionalField>> {
   readonly remedy?: Remedy | string | null;
 }
 
-export function finding(id: string, severity: Severity, message: string, details: Details = {}): Finding {
-  const { evidence = [], nodes = [], remedy = null, summary } = details;
+export function finding(id: string, severity: Severity, lead: string, details: Details = {}): Finding {
+  const { evidence = [], nodes = [], remedy = null } = details;
+  const { cause, detail, links, ports, quote, resets, summary, workloads } = details;
   return {
     id,
     severity,
-    message,
+    lead,
+    ...(detail && { detail }),
+    message: detail ? `${lead} ${detail}` : lead,
+    ...(cause && { cause }),
     ...(summary !== undefined && { summary }),
     nodes,
+    ...(ports && { ports }),
+    ...(links && { links }),
+    ...(resets && { resets }),
+    ...(workloads && { workloads }),
+    ...(quote && { quote }),
     evidence,
     remedy: typeof remedy === 'string' ? { text: remedy } : remedy,
   };
 }
+
+export const withFate = (ids: readonly string[], fate: Fate, nodes?: readonly string[]): WorkloadFate[] =>
+  ids.map((id) => ({ id, fate, ...(nodes && { nodes }) }));
 
 /** Findings of the same severity keep their order. */
 export const worstFirst = <Found extends Finding>(findings: readonly Found[]): Found[] =>
@@ -170,9 +230,9 @@ export const applyRules = <Facts, Found extends Finding>(rules: readonly Rule<Fa
 export const NOT_LASTING = 'This fix does not last across a reboot.';
 
 /** The remedy with its commands, for a place that has only text. */
-export const remedyText = ({ confirmation, isTemporary, steps = [], text }: Remedy): string =>
+export const remedyText = ({ byHand, confirmation, doNot, isTemporary, steps = [], text }: Remedy): string =>
   [
-    text,
+    ...[text, byHand, doNot].flatMap((part) => part || []),
     ...(confirmation === undefined ? [] : [`Confirm this first: ${confirmation}`]),
     ...steps.map(({ command, node }) => `On ${node}, run "${command}".`),
     ...(isTemporary ? [NOT_LASTING] : []),

@@ -6,7 +6,9 @@ import { finding, type CheckId, type Details, type Finding, type Fix, type Impac
 import type { FactName } from '../observation/observation.ts';
 
 /** One case of a fault. It may have another severity or fix than its entry says. */
-export interface Occurrence extends Details, Pick<Finding, 'message' | 'subjects'> {
+export interface Occurrence extends Details, Pick<Finding, 'subjects'> {
+  /** One sentence, which becomes the lead of the finding. Further sentences belong into `detail`. */
+  readonly message: string;
   readonly severity?: Severity;
   readonly impact?: Impact;
   readonly fix?: Fix;
@@ -42,8 +44,10 @@ export interface Fault {
   readonly isLasting?: true;
   /** The state of the nodes and their votes already says this. It is listed only with its effects. `unless-on-nodes`: only when it is about the whole cluster. */
   readonly isInHeadline?: true | 'unless-on-nodes';
-  /** The description of this fault in manual/findings.md. The summary of its fix is in build/findings/fixes.json. */
+  /** The description of this fault in manual/findings.md. */
   readonly explanation: string;
+  /** Its fix in manual/findings.md, in Markdown. It must describe the remedy that its findings have. */
+  readonly fixSummary?: string;
   /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
   readonly fix?: Exclude<Fix, 'commands' | 'steps'>;
   /** Repair runs its steps before those of the planner, because it hides facts or would make those steps fail. */
