@@ -12,7 +12,7 @@ import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useHealth } from '../health/store.ts';
-import { canFix, canRepair, needsRepair, openRepair } from '../stores/repair-offer.ts';
+import { offerRepair } from '../stores/repair-offer.ts';
 import { whatIf } from '../topology/what-if.ts';
 import Button from '../ui/Button.vue';
 import { rejectedConfWords, verdictTone } from '../words/health-words.ts';
@@ -33,6 +33,7 @@ interface Alarm {
 interface Action {
   readonly text: string;
   readonly isPrimary?: boolean;
+  readonly testId?: string;
   run(): void;
 }
 
@@ -119,8 +120,9 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
 function chooseAction(cluster: ClusterView): Action {
   const { id: clusterId, members } = cluster;
   const [worst] = health.problems;
-  const repair = { text: 'Repair…', isPrimary: true, run: () => openRepair(clusterId) };
-  if (worst?.finding.remedy?.averts !== undefined && canFix(cluster, worst.finding)) return repair;
+  const offer = offerRepair(cluster) ?? (worst && offerRepair(cluster, worst.finding));
+  const repair = offer && { ...offer, isPrimary: true, testId: 'repair' };
+  if (repair && worst?.finding.remedy?.averts !== undefined) return repair;
   const frozen = cluster.findings.find(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   const action = frozen?.remedy?.action;
   const isDataAtRisk = worst?.findings[0]?.impact === 'data';
@@ -128,9 +130,7 @@ function chooseAction(cluster: ClusterView): Action {
     const ask = { ...action, kind: 'recover', alarm: frozen.message } as const;
     return { text: 'Recover guests…', isPrimary: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
   }
-  if (needsRepair(cluster)) return repair;
-  if (worst?.finding.fix === 'diagnosis' && canRepair(cluster))
-    return { text: 'Diagnose…', isPrimary: true, run: () => openRepair(clusterId, worst.finding) };
+  if (repair) return repair;
   const showsCause = showsPanel.value && health.shownCheck === health.worst;
   if (showsCause && cluster.capabilities.isLive && members.some(({ down }) => down !== null))
     return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
@@ -175,6 +175,7 @@ function describeRejection(cluster: ClusterView): Alarm | null {
       v-if="alarm.action !== null"
       size="s"
       :variant="alarm.action.isPrimary ? 'primary' : 'secondary'"
+      :data-testid="alarm.action.testId"
       @click="alarm.action.run()"
     >
       {{ alarm.action.text }}

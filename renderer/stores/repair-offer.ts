@@ -52,3 +52,17 @@ export function needsRepair(cluster: ClusterView): boolean {
 /** The plan includes the steps of this finding, also where Repair would leave them out by default. */
 export const openRepair = (clusterId: string, found?: Finding): void =>
   useDialogs().open({ kind: 'repair', clusterId, ...(found !== undefined && { findingKey: findingKey(found) }) });
+
+export interface RepairOffer {
+  readonly text: string;
+  run(): void;
+}
+
+/** The button that repairs this finding, or the whole cluster. Give it the test id `repair`. Null when there is nothing to run. */
+export function offerRepair(cluster: ClusterView, found?: Finding): RepairOffer | null {
+  const run = (): void => openRepair(cluster.id, found);
+  if (found === undefined) return needsRepair(cluster) ? { text: 'Repair…', run } : null;
+  if (canFix(cluster, found) || (found.isDeferred && canRepair(cluster))) return { text: 'Repair…', run };
+  if (found.fix !== 'diagnosis' || !canRepair(cluster)) return null;
+  return { text: found.impact === 'data' && needsRepair(cluster) ? 'Repair…' : 'Diagnose…', run };
+}
