@@ -9,6 +9,7 @@ import type { Verdict } from '../../../agent/core/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/core/engine/engine.ts';
 import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
+import type { NodeStatus } from '../../../agent/core/health/cluster/node-state.ts';
 import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
@@ -69,6 +70,7 @@ export interface ClusterMember {
   readonly links: readonly MemberLink[];
   /** When and why an absent node left the ring, if an engine noticed. */
   readonly left?: Departure;
+  readonly status: NodeStatus;
   /** The reason why the member does not take part; null while it does. */
   readonly down: MemberDown | null;
   /** The id of this node in the host list; null when the node is not in the list. */

@@ -4,23 +4,22 @@ import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
 import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
 import { counted } from '../../../agent/core/counted.ts';
-import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { assessCluster, type Assessment, type ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
+import { hearsNobody } from '../../../agent/core/health/cluster/node-state.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
 import { isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
-import { hasAgent, clockOf } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
-import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
-import { resetOf, whyDown } from './health.ts';
+import { resetOf } from './health.ts';
 import { armedWatchdogOf, diskVersionOf, troubleOn, openFirewallChangeOf, openApplyOf } from './host-facts.ts';
 import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
@@ -198,7 +197,7 @@ export function clusterView(
 }
 
 function toHostEntry(
-  { address, changing, connection, id, maintenanceMs, mustStay }: KnownHost,
+  { address, agentFailed, changing, connection, id, maintenanceMs, mustStay }: KnownHost,
   resetsAtMs?: number,
 ): HostEntry {
   const kind = connection?.kind ?? 'unreachable';
@@ -208,6 +207,8 @@ function toHostEntry(
     contact: kind === 'connected' || kind === 'unreachable' ? kind : 'unknown',
     responds:
       connection?.kind === 'unreachable' ? connection.refused === true : !['connecting', 'unreachable'].includes(kind),
+    ...(connection?.kind === 'unreachable' && { lostAtMs: connection.sinceMs }),
+    hasNoAgent: agentFailed === true,
     inStandby: typeof maintenanceMs === 'number',
     isChanging: typeof changing === 'string',
     mustStay: mustStay === true,
@@ -218,7 +219,7 @@ function toHostEntry(
 function describeNode(
   node: AssessedNode<Member>,
   host: KnownHost | undefined,
-  { facts, primary }: Assessment<Member>,
+  { facts }: Assessment<Member>,
 ): Omit<ClusterMember, 'guests' | 'ifItFailed' | 'links' | 'maintenanceMs'> {
   const { faults, left, name, nodeId, role, standby, state, votes } = node;
   const own = node.host?.isLive === true ? node.host : null;
@@ -229,18 +230,10 @@ function describeNode(
   // A node's own words end with its advice, such as to start its engine.
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;
   const trouble = troubleOf(node, own, cause);
-  const problem = own === null || isMistaken ? null : foundHealthProblem(own);
-  const down = (): NonNullable<ClusterMember['down']> =>
-    whyDown({
-      left: left === undefined ? null : byOwnClock(left, primary),
-      role,
-      connection: host?.connection ?? null,
-      agentFailed: host?.agentFailed === true,
-      isAdopted: !hasAgent(primary.observation),
-      isPartial: primary.observation.partial !== undefined,
-      engine: own?.status ?? null,
-      trouble: problem && { ...problem, reason: cause?.replace(/\.$/, '') ?? problem.reason },
-    });
+  const status = facts.cluster.nodes.find((known) => known.nodeId === nodeId)?.status ?? { state: 'unknown' };
+  const ssh = own !== null || host?.connection?.kind === 'connected';
+  const why = status.why?.replace(/\.$/, '') ?? '';
+  const down = { sinceMs: status.sinceMs ?? null, why, ssh, ...(role !== undefined && { role }) };
   return {
     nodeId,
     name,
@@ -248,7 +241,8 @@ function describeNode(
     addresses: node.addresses.map((address) => withInterface(address, own)),
     state,
     ...(state === 'absent' && left && { left }),
-    down: state === 'absent' || trouble?.part === 'engine' ? down() : null,
+    down: state === 'absent' || trouble?.part === 'engine' ? down : null,
+    status,
     hostId: host?.id ?? null,
     ...(standby !== undefined && { standby }),
     ...(host?.changing && { changing: host.changing }),
@@ -260,10 +254,6 @@ function describeNode(
       own !== null && { findings: ownFindings({ findings, name }).map((found) => deferAdvice(found, contest)) }),
   };
 }
-
-/** Agents of release 4ab355c8 send the sentence without its id. */
-const hearsNobody = ({ id, summary = '' }: Pick<Finding, 'id' | 'summary'>): boolean =>
-  id === 'no-answer' || summary.startsWith('no answer comes from ');
 
 /** The newest rejected corosync.conf, with the nodes that reject it. */
 function newestRejected(seen: readonly Member[]): ClusterState['rejectedConf'] {
@@ -287,21 +277,6 @@ function withInterface(
 ): ClusterMember['addresses'][number] {
   const found = host && valueOf(host.observation.addresses)?.find(({ address }) => address === own.address);
   return found ? { ...own, interface: found.interface } : own;
-}
-
-/** The reporting node may have another clock than this computer. */
-const ownTime = (atMs: number, { observation, report, reportedMs }: Member): number =>
-  atMs + reportedMs - (report?.clockMs ?? clockOf(observation));
-const byOwnClock = ({ atMs, reason }: Departure, from: Member): Departure => ({
-  atMs: ownTime(atMs, from),
-  reason,
-});
-
-function foundHealthProblem(from: Member): HealthProblem | null {
-  const trouble = troubleOn(from);
-  return trouble === null || trouble.sinceMs === null
-    ? trouble
-    : { ...trouble, sinceMs: ownTime(trouble.sinceMs, from) };
 }
 
 function votesWords({ state, quorum }: EngineStatus, live: boolean, isPartial = false): string {

@@ -1,11 +1,8 @@
-/** Says why a member does not take part, and when its watchdog resets it. Pure. */
-import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.ts';
-import { STRAY_STATES } from '../../../agent/core/health/cluster/identify.ts';
+/** Says when the watchdog of a member resets it. Pure. */
 import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { findWatchdogStall } from '../../../agent/core/health/cluster/proxmox-node.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
-import type { HealthProblem } from '../../../agent/rpc/api.ts';
-import type { ClusterMember, ConnectionState, MemberDown } from '../api.ts';
+import type { ClusterMember } from '../api.ts';
 import { expiringWatchdogOf } from './host-facts.ts';
 import type { ReportedHost } from './host-report.ts';
 
@@ -40,70 +37,4 @@ export function resetOf(before: Reset | undefined, host: ReportedHost, nowMs: nu
   }
   const resetsAtMs = known ?? (before?.hasVotes === true ? nowMs + watchdog.timeoutS * 1000 : null);
   return resetsAtMs === null || nowMs > resetsAtMs + OVERDUE_MS ? {} : { resetsAtMs };
-}
-
-interface AbsentMember {
-  /** When and why the member left, as another member reports it, by this computer's clock. */
-  readonly left: Departure | null;
-  readonly role?: MemberDown['role'] | undefined;
-  /** The app's own connection to it; null when the host is not in the list. */
-  readonly connection: ConnectionState | null;
-  readonly agentFailed: boolean;
-  /** The cluster runs without our agent, so that its absence on the host explains nothing. */
-  readonly isAdopted?: boolean;
-  readonly isPartial?: boolean;
-  /** The report of its own agent, while it is connected. */
-  readonly engine: EngineStatus | null;
-  /** The fault that its agent has found, by this computer's clock; null when it has found nothing, or is older. */
-  readonly trouble: HealthProblem | null;
-}
-
-/** Combines what the ring says with what this app sees itself, which is newer and says more. */
-export function whyDown(member: AbsentMember): MemberDown {
-  const { left, connection, engine, role, trouble } = member;
-  const lostMs = connection?.kind === 'unreachable' ? connection.sinceMs : null;
-  const ssh = engine !== null || connection?.kind === 'connected';
-  return {
-    sinceMs: left?.atMs ?? trouble?.sinceMs ?? lostMs,
-    why: reasonOf(member),
-    ssh,
-    ...(role !== undefined && { role }),
-  };
-}
-
-const whyUnheard = (port: number | null): string =>
-  `SSH works, but the other nodes cannot reach it${port === null ? '' : ` on UDP port ${port}`}`;
-
-function reasonOf({
-  left,
-  connection,
-  agentFailed,
-  isAdopted = false,
-  isPartial,
-  engine,
-  role,
-  trouble,
-}: AbsentMember): string {
-  if (role === 'unknown' && isPartial === true) return 'the files do not have its status';
-  if (role === 'unknown')
-    return engine === null ? 'no connected node can tell whether it is online' : 'Corosync is not responding';
-  if (role !== undefined) return `the host is reachable, but ${STRAY_STATES[role]}`;
-  // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
-  if (trouble?.part === 'engine' || trouble?.part === 'ring') return trouble.reason;
-  switch (engine?.state.kind) {
-    case 'down':
-      return engine.state.reason;
-    case 'outdated':
-      return 'it is waiting for the new corosync.conf';
-    case 'forming':
-    case 'operational':
-      return whyUnheard(engine.port ?? null);
-    case undefined:
-  }
-  if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'SSH is not responding';
-  if (connection?.kind === 'connected' && agentFailed)
-    return isAdopted
-      ? 'SSH works, but the host does not report being a member of this cluster'
-      : 'SSH works, but the agent on the host is not responding';
-  return left?.reason ?? 'the other nodes cannot reach it';
 }

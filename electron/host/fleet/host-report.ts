@@ -1,6 +1,7 @@
 /** The input of the cluster views: the observation of each host, and the report of its agent if it has one. Pure. */
 import type { ObservedHost } from '../../../agent/core/health/cluster/identify.ts';
 import { observeAgent } from '../../../agent/core/health/observation/from-agent.ts';
+import { clockOf } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 
@@ -44,7 +45,8 @@ export function observedHostOf(host: HostReport): ReportedHost {
   const { heardMs, hostId: id, reachable: isLive, report = null, reportedMs } = host;
   const observation =
     host.report === undefined ? host.observation : (host.observation ?? observeReport(host.report, reportedMs));
-  return { id, isLive, observation, report, reportedMs, heardMs };
+  const clockOffsetMs = reportedMs - (report?.clockMs ?? clockOf(observation));
+  return { id, isLive, observation, clockOffsetMs, report, reportedMs, heardMs };
 }
 
 /** For an observation that was recorded. */

@@ -205,6 +205,7 @@ export class World {
           inStandby,
           votes: 1,
           state: isUp ? 'member' : 'absent',
+          status: { state: inStandby ? 'standby' : isUp ? 'online' : 'offline' },
         })),
         quorum: this.#votes(),
         deciding,

@@ -70,12 +70,12 @@ test('the agent is blamed for an absent node only in a cluster that has one', ()
     (address) => ({ id: address, address, connection: { kind: 'connected' }, agentFailed: true }) as const,
   );
   const why = (report: HostReport): string | undefined =>
-    clusterView('demo', 'demo', [report], hosts, null, 1000)?.members[2]?.down?.why;
+    clusterView('demo', 'demo', [report], hosts, null, 1000)?.members[2]?.status.why;
   const withAgent = witness({ local: 1, ring: [1, 2] });
   const withoutAgent = reportOf(
     'h1',
     facts('db1', { quorum: said(recorded('knet.quorum-s').replace(/^ +3 +1 .*\n/m, '')) }),
   );
-  assert.equal(why(withAgent), 'SSH works, but the agent on the host is not responding');
-  assert.equal(why(withoutAgent), 'SSH works, but the host does not report being a member of this cluster');
+  assert.equal(why(withAgent), 'SSH works, but the agent on the host is not responding.');
+  assert.equal(why(withoutAgent), 'SSH works, but the host does not report being a member of this cluster.');
 });

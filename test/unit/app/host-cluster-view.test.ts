@@ -165,7 +165,7 @@ describe('the picture of a cluster', () => {
       seen.health.headline,
       /: no reachable node is a cluster member, and the cluster engine on pve1 is down\.$/,
     );
-    assert.equal(seen.members[0]?.down?.why, 'it crashed');
+    assert.deepEqual(seen.members[0]?.status, { state: 'stopped', why: 'It crashed.' });
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
   });
   test('the sentence of the node itself is shown, and its last words are not', () => {
@@ -176,7 +176,11 @@ describe('the picture of a cluster', () => {
     } as const;
     const silent = witness({ local: 1, state: { kind: 'down', reason: trouble.reason } });
     const seen = view({ ...silent, report: { ...silent.report, trouble } }, witness({ local: 2, ring: [2, 3] }));
-    assert.deepEqual(seen.members[0]?.down, { sinceMs: 1400, why: trouble.reason, ssh: true });
+    assert.deepEqual(seen.members[0]?.status, {
+      state: 'stopped',
+      sinceMs: 1400,
+      why: 'The program pmxcfs does not answer; it was paused.',
+    });
     assert.deepEqual(seen.members[0]?.trouble, { part: 'engine', reason: `${trouble.reason}.` });
     assert.equal(seen.summary, 'Quorate: 2 of 3 votes, 2 needed.');
   });
@@ -185,7 +189,10 @@ describe('the picture of a cluster', () => {
     const one = witness({ local: 1 });
     const seen = view({ ...one, report: { ...one.report, trouble } }, witness({ local: 2 }));
     const [member] = seen.members;
-    assert.deepEqual([member?.machineFault, member?.trouble, member?.down], [trouble.reason, null, null]);
+    assert.deepEqual(
+      [member?.machineFault, member?.trouble, member?.status],
+      [trouble.reason, null, { state: 'online' }],
+    );
     assert.equal(seen.health.level, 'notice');
     assert.match(seen.health.headline, /^There is a host name, address or disk problem on 1 node: /);
   });
@@ -198,9 +205,12 @@ describe('the picture of a cluster', () => {
       sinceMs: null,
     } as const;
     const told = view({ ...alone, report: { ...alone.report, trouble } }, majority);
-    assert.equal(told.members[0]?.down?.why, trouble.reason);
+    assert.deepEqual(told.members[0]?.status, {
+      state: 'cut-off',
+      why: 'The cluster key on this node differs from the one on pve2.',
+    });
     assert.equal(told.members[0].trouble, null);
-    assert.equal(view(alone, majority).members[0]?.down?.why, 'SSH works, but the other nodes cannot reach it');
+    assert.equal(view(alone, majority).members[0]?.status.why, 'SSH works, but the other nodes cannot reach it.');
   });
   test('with nobody reachable the last picture stays, marked as such', () => {
     const seen = view(witness({ local: 1 }, false));
@@ -369,11 +379,11 @@ describe('a cluster with a node that is cut off', () => {
     const lost = (reason: string) =>
       view(...majority(), telling(alone, { trouble: { part: 'ring', reason, sinceMs: 1 } })).members[2];
     const mistaken = lost('no answer comes from pve1, pve2: they are off, or the network between is down');
-    assert.equal(mistaken?.down?.why, 'SSH works, but the other nodes cannot reach it');
+    assert.equal(mistaken?.status.why, 'SSH works, but the other nodes cannot reach it.');
     assert.equal(mistaken.findings, undefined);
     assert.equal(
-      lost('the cluster key on this node differs from the one on pve1')?.down?.why,
-      'the cluster key on this node differs from the one on pve1',
+      lost('the cluster key on this node differs from the one on pve1')?.status.why,
+      'The cluster key on this node differs from the one on pve1.',
     );
   });
 

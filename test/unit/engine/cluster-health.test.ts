@@ -1,11 +1,10 @@
-/** How many failures a cluster survives, how healthy it is, and why a node is down. */
+/** How many failures a cluster survives, and how healthy it is. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { QuorumStatus } from '../../../agent/core/engine/engine.ts';
 import { afterFailures, survivableFailures } from '../../../agent/core/quorum/failures.ts';
 import type { NodeFacts, ReportedFacts } from '../../../agent/core/health/cluster/facts.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
-import { whyDown } from '../../../electron/host/fleet/health.ts';
 
 /** All votes are there. `votes` are those of the nodes, of a QDevice the last one. */
 function survives(votes: readonly number[], flags: QuorumStatus['flags'] = [], witness = 0): number {
@@ -63,6 +62,7 @@ describe('the health of a cluster', () => {
       name: `pve${index + 1}`,
       votes: 1,
       state: index < off ? 'absent' : 'member',
+      status: { state: index < off ? 'offline' : 'online' },
       ...(index === 0 && first),
     }));
     const totalVotes = count - off;
@@ -96,8 +96,8 @@ describe('the health of a cluster', () => {
         hasFiles: true,
         reporter: { ...reporter, readOnly: { reason } },
         nodes: [
-          { nodeId: 1, name: 'pve1', votes: 1, state: 'absent', isOn },
-          { nodeId: 2, name: 'pve2', votes: 1, state: 'member' },
+          { nodeId: 1, name: 'pve1', votes: 1, state: 'absent', status: { state: isOn ? 'cut-off' : 'offline' }, isOn },
+          { nodeId: 2, name: 'pve2', votes: 1, state: 'member', status: { state: 'online' } },
         ],
         quorum: { ...quorumOf([1, 1]), totalVotes: 1, quorum: 1, flags: ['2Node'], quorate: engine === 'corosync' },
       };
@@ -131,26 +131,5 @@ describe('the health of a cluster', () => {
   });
   test('is good with two nodes, although one failure stops writes: nothing is broken', () => {
     assert.equal(health(2, 0), 'good 0: All nodes are online. One failure makes the cluster read-only.');
-  });
-});
-
-describe('why a node is down', () => {
-  const left = { atMs: 500, reason: 'it stopped answering' };
-  const unknown = { agentFailed: false, engine: null, trouble: null };
-  test("this app's own connection says more than the other nodes can", () => {
-    const unreachable = { kind: 'unreachable', reason: 'no route', sinceMs: 900 } as const;
-    assert.deepEqual(whyDown({ left, connection: unreachable, ...unknown }), {
-      sinceMs: 500,
-      why: 'SSH is not responding',
-      ssh: false,
-    });
-    assert.equal(whyDown({ left, connection: { ...unreachable, refused: true }, ...unknown }).why, 'SSH refused');
-  });
-  test('without a connection of its own it repeats what they say', () => {
-    assert.deepEqual(whyDown({ left, connection: null, ...unknown }), {
-      sinceMs: 500,
-      why: 'it stopped answering',
-      ssh: false,
-    });
   });
 });

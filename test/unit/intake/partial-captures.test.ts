@@ -152,7 +152,7 @@ test('a pvereport has the cluster, its file and the addresses of its node', asyn
 test('a crm report has the members that Pacemaker names, and the node whose Corosync does not run', async (context) => {
   const { cluster, nodes } = await review(context, toFiles(CRM_REPORT));
   assert.deepEqual([nodes, cluster.adopted?.manager], ['hp1 member, hp2 member, hp3 absent', 'pacemaker']);
-  assert.match(cluster.members[2]?.down?.why ?? '', /^Corosync is not running/);
+  assert.match(cluster.members[2]?.status.why ?? '', /^Corosync is not running/);
 });
 
 test('outputs that are cut off, or of different times, show no fault', async (context) => {

@@ -51,6 +51,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
     name: `pve${id}`,
     votes: 1,
     state: away.includes(id) ? 'absent' : 'member',
+    status: { state: away.includes(id) ? 'offline' : 'online' },
   }));
   const facts: StopFacts = {
     kind: 'off',
@@ -98,7 +99,13 @@ for (const [name, more, counts] of [
   });
 
 test('the vote of the witness counts only where the survivor has it', () => {
-  const nodes = [1, 2].map((id): NodeFacts => ({ nodeId: id, name: `pve${id}`, votes: 1, state: 'member' }));
+  const nodes = [1, 2].map((id): NodeFacts => ({
+    nodeId: id,
+    name: `pve${id}`,
+    votes: 1,
+    state: 'member',
+    status: { state: 'online' },
+  }));
   const members = [1, 2].map((id) => ({ nodeId: id, votes: id === 1 }));
   // The report of either node gives the same answers.
   for (const totalVotes of [3, 2]) {

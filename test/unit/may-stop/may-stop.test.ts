@@ -23,7 +23,13 @@ function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: C
   const all = Array.from({ length: nodes }, (_, index): NodeFacts => {
     const nodeId = index + 1;
     const state = away.includes(nodeId) ? 'absent' : behind.includes(nodeId) ? 'behind' : 'member';
-    return { nodeId, name: `pve${nodeId}`, votes: 1, state };
+    return {
+      nodeId,
+      name: `pve${nodeId}`,
+      votes: 1,
+      state,
+      status: { state: state === 'absent' ? 'offline' : 'online' },
+    };
   });
   const totalVotes = nodes - away.length;
   const quorum = flags.includes('2Node') ? 1 : Math.floor(nodes / 2) + 1;

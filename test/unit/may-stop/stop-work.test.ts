@@ -31,7 +31,11 @@ async function said(nodes: readonly (CephNode | null)[], more: Case = {}): Promi
     shell: node?.shell ?? (() => Promise.reject(new Error('it is not connected'))),
   }));
   const cluster = {
-    nodes: members.map((one) => ({ ...one, state: one.isInRing ? ('member' as const) : ('absent' as const) })),
+    nodes: members.map((one) => ({
+      ...one,
+      state: one.isInRing ? ('member' as const) : ('absent' as const),
+      status: { state: one.isInRing ? 'online' : 'offline' } as const,
+    })),
     quorum: { quorate: true, expectedVotes: 3, totalVotes: 3, quorum: 2, flags: [] },
     ...({ deciding: 'totem', hasFiles: true, apart: [], linksDown: [], witnessAway: false, underWay: [] } as const),
   };

@@ -52,6 +52,7 @@ function members(count: number, reported: readonly Seen[], absent?: number): rea
     links: links.get(id) ?? [],
     trouble: null,
     maintenanceMs: null,
+    status: { state: 'online' },
     down: null,
     load: null,
     guests: null,

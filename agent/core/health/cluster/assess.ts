@@ -17,7 +17,16 @@ import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFact
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { findKilledGuests, type KilledGuests } from './killed-guests.ts';
 import { listProxmoxNodes } from './live-nodes.ts';
-import { agentOf, assessNodes, faultsOf, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
+import { decideStatus, isOut } from './node-state.ts';
+import {
+  agentOf,
+  assessNodes,
+  faultsOf,
+  type AssessedNode,
+  type HostEntry,
+  type ListedMember,
+  type Scene,
+} from './nodes.ts';
 import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
@@ -80,7 +89,7 @@ export function assessCluster<Host extends ObservedHost>(
   const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
   const contest = findContest(partitions, nodes);
   const facts: Facts = {
-    cluster: { ...clusterFacts(primary, reporters, nodes), ...(contest !== null && { contest }) },
+    cluster: { ...clusterFacts(scene, nodes), ...(contest !== null && { contest }) },
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
     nodes,
     partitions,
@@ -111,16 +120,13 @@ interface LiveNode extends Pick<Reporter, 'status'> {
   readonly nodeId: number;
 }
 
-function clusterFacts(
-  primary: Reporter,
-  reporters: readonly Reporter[],
-  members: readonly AssessedNode[],
-): ReportedFacts {
+function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]): ReportedFacts {
+  const { primary, reporters } = scene;
   const { engine, quorum, state } = primary.status;
   const agent = valueOf(primary.observation.agent);
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
   const proxmox = listProxmoxNodes({ nodes: members });
-  const nodes = members.map((member) => nodeFacts(member, primary, findKilledGuests(member.name, proxmox)));
+  const nodes = members.map((member) => nodeFacts(member, scene, findKilledGuests(member.name, proxmox)));
   // The others have yet to notice that these are gone: their votes still count.
   const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
   const linksDown = brokenLinks(live, nodes);
@@ -174,7 +180,8 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
 const isQDeviceAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
-function nodeFacts(member: AssessedNode, primary: Reporter, killedAtStop: KilledGuests | null): NodeFacts {
+function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: KilledGuests | null): NodeFacts {
+  const { primary } = scene;
   const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
   const part = faults.find(({ id }) => id !== TIMER_STOPPED)?.part;
   const state = stateOf(member, primary);
@@ -185,6 +192,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter, killedAtStop: Killed
     name,
     votes,
     state,
+    status: decideStatus(member, scene),
     hasReported: host?.isLive === true,
     inStandby,
     ...(member.offMark?.isOff === true && { isOff: true }),
@@ -204,7 +212,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter, killedAtStop: Killed
 function stateOf(member: AssessedNode, primary: Reporter): NodeFacts['state'] {
   const outage = member.faults[0]?.part;
   const agent = agentOf(member);
-  if (member.state === 'absent' || outage === 'engine') return 'absent';
+  if (isOut(member)) return 'absent';
   if (outage === 'files' || (agent !== null && agent.fileSystem?.synced !== true)) return 'behind';
   // The votes of an earlier ring count until enough members have /etc/pve (quorum/succession.ts).
   const { predecessors = [] } = primary.status.quorum;

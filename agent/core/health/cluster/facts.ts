@@ -7,6 +7,7 @@ import type { EngineState, MemberStatus } from '../observation/engine-status.ts'
 import type { Observation } from '../observation/observation.ts';
 import type { Contest } from './contest.ts';
 import type { KilledGuests } from './killed-guests.ts';
+import type { NodeStatus } from './node-state.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
 
@@ -16,6 +17,8 @@ export interface NodeFacts {
   readonly votes: number;
   /** The states of the engine, and `behind`: a member whose /etc/pve is not served, or lacks the latest files. */
   readonly state: MemberStatus['state'] | 'behind';
+  /** Every screen takes the state of the node, and its word, from this. */
+  readonly status: NodeStatus;
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
   readonly inStandby?: boolean;

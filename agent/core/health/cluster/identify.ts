@@ -10,6 +10,8 @@ export interface ObservedHost {
   /** It answers now. Otherwise this is its last observation. */
   readonly isLive: boolean;
   readonly observation: Observation;
+  /** Added to a time by the host's clock, it gives the time by this computer's. */
+  readonly clockOffsetMs?: number;
 }
 
 /** A host that is configured as a node of a cluster. */

@@ -1,13 +1,19 @@
 /** The one state of a node, and its words on every screen. Pure. */
+import { asSentence, type NodeFinding } from '../node/fault.ts';
+import { hasAgent, isProxmox } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import { STRAY_STATES, type Reporter, type StrayRole } from './identify.ts';
+import { listConfirming, type AssessedNode, type Scene } from './nodes.ts';
 
 /**
- * `offline`: the members of the cluster miss it, and nothing says why; it may still run. `fenced`: the cluster has fenced it, so it
- * runs nothing. `cut-off`: its engine runs in another partition. `stopped`: the host responds, and its engine does not run.
- * `unknown`: nothing says whether it is a member.
+ * `offline`: the members of the cluster miss it, and it may still run. `fenced`: the cluster has fenced it, so it runs nothing.
+ * `cut-off`: its engine runs in another partition. `stopped`: the host responds, and its engine does not run. `maintenance`: the
+ * standby of Proxmox VE. `unknown`: nothing says whether it is a member.
  */
 export type NodeState =
   | 'online'
   | 'standby'
+  | 'maintenance'
   | 'changing'
   | 'off'
   | 'offline'
@@ -29,6 +35,7 @@ interface StateWords {
 export const NODE_STATES: Readonly<Record<NodeState, StateWords>> = {
   online: { title: 'Online', phrase: 'online', isFailure: false },
   standby: { title: 'Standby', phrase: 'in standby', isFailure: false },
+  maintenance: { title: 'Maintenance', phrase: 'in maintenance mode', isFailure: false },
   changing: { title: 'Changing', phrase: 'being changed', isFailure: false },
   off: { title: 'Off', phrase: 'off on purpose', isFailure: false },
   offline: { title: 'Offline', phrase: 'offline', isFailure: true },
@@ -45,4 +52,100 @@ export interface NodeStatus {
   readonly why?: string;
   /** Since when it is out, in milliseconds since 1970 by this computer's clock. */
   readonly sinceMs?: number;
+  /** Its host responds, but is no longer configured as this node. */
+  readonly role?: StrayRole;
+}
+
+type Absence = Omit<NodeStatus, 'sinceMs'>;
+
+/** The node takes no part in the ring, or no longer can: the others notice a stopped engine a moment later. */
+export const isOut = ({ faults, state }: AssessedNode): boolean => state === 'absent' || faults[0]?.part === 'engine';
+
+export function decideStatus(node: AssessedNode, scene: Scene<Reporter>): NodeStatus {
+  const { entry, faults, inStandby, offMark } = node;
+  // The last known state of an unreachable cluster says nothing about a node.
+  if (!scene.primary.isLive) return { state: 'unknown', why: 'No node of the cluster is responding.' };
+  const standby = scene.reporters.some(({ observation }) => isProxmox(observation)) ? 'maintenance' : 'standby';
+  if (!isOut(node)) {
+    if (entry?.isChanging === true && faults[0]?.part === 'files') return { state: 'changing' };
+    return { state: inStandby ? standby : 'online' };
+  }
+  if (offMark?.isOff === true) return { state: 'off' };
+  const absence = explainAbsence(node, scene);
+  const sinceMs = absence.state === 'unknown' ? undefined : findStart(node, scene);
+  const state = entry?.isChanging === true ? 'changing' : inStandby ? standby : absence.state;
+  return { ...absence, state, ...(sinceMs !== undefined && { sinceMs }) };
+}
+
+/** Combines what the ring says with what the node and the connection to it say, which is newer and says more. */
+function explainAbsence(node: AssessedNode, scene: Scene<Reporter>): Absence {
+  const { entry, host, left, nodeId, role } = node;
+  const { partitions, primary } = scene;
+  if (role !== undefined && role !== 'unknown')
+    return { state: 'stray', role, why: `The host is reachable, but ${STRAY_STATES[role]}.` };
+  if (role === 'unknown' && primary.observation.partial !== undefined)
+    return { state: 'unknown', why: 'The files do not have its status.' };
+  if (host?.isLive === true)
+    return role === 'unknown' ? { state: 'unknown', why: 'Corosync is not responding.' } : explainFromNode(node, host);
+  if (partitions.slice(1).some(({ nodeIds }) => nodeIds.includes(nodeId)))
+    return { state: 'cut-off', why: 'It is a member of another partition.' };
+  const why = whyUnreachable(node, scene);
+  // A partition without quorum may itself be the one that is cut off, so its word counts only if SSH gets no response either.
+  const isSilent = entry?.contact === 'unreachable' && entry.responds !== true;
+  if (!primary.status.quorum.quorate && !(isSilent && primary.status.state.kind !== 'down'))
+    return { state: 'unknown', why: why ?? 'No connected node can tell whether it is online.' };
+  const state = entry?.contact !== 'connected' && isFenced(node, scene) ? 'fenced' : 'offline';
+  return { state, why: why ?? (left === undefined ? 'The other nodes cannot reach it.' : asSentence(left.reason)) };
+}
+
+function explainFromNode(node: AssessedNode, { observation, status: { port, state } }: Reporter): Absence {
+  const told = findOwnCause(node)?.message;
+  switch (state.kind) {
+    case 'down': {
+      // An engine that hangs may continue at any time.
+      const isSilent =
+        observation.engine.state === 'unreadable' ||
+        state.silentSinceMs !== undefined ||
+        node.faults[0]?.id === 'silent';
+      return { state: isSilent ? 'offline' : 'stopped', why: told ?? asSentence(state.reason) };
+    }
+    case 'outdated':
+      return { state: 'offline', why: told ?? 'It is waiting for the new corosync.conf.' };
+    case 'forming':
+    case 'operational': {
+      const unheard = `SSH works, but the other nodes cannot reach it${port === undefined ? '' : ` on UDP port ${port}`}.`;
+      return { state: node.faults[0]?.part === 'engine' ? 'offline' : 'cut-off', why: told ?? unheard };
+    }
+  }
+}
+
+/** Agents of release 4ab355c8 send the sentence without its id. */
+export const hearsNobody = ({ id, summary }: NodeFinding): boolean =>
+  id === 'no-answer' || summary.startsWith('no answer comes from ');
+
+/** Trouble with its /etc/pve or its machine explains no absence. A node that is cut off takes the others for dead, which they are not. */
+function findOwnCause({ faults: [first] }: AssessedNode): NodeFinding | undefined {
+  return (first?.part === 'engine' || first?.part === 'ring') && !hearsNobody(first) ? first : undefined;
+}
+
+function whyUnreachable({ entry }: AssessedNode, { primary }: Scene<Reporter>): string | null {
+  if (entry?.lostAtMs !== undefined) return entry.responds === true ? 'SSH refused.' : 'SSH is not responding.';
+  if (entry?.contact !== 'connected' || entry.hasNoAgent !== true) return null;
+  return hasAgent(primary.observation)
+    ? 'SSH works, but the agent on the host is not responding.'
+    : 'SSH works, but the host does not report being a member of this cluster.';
+}
+
+/** The HA manager of Proxmox VE recovers a guest only after it has fenced the node (fence_service and recovery in Manager.pm). */
+function isFenced({ name }: AssessedNode, scene: Scene<Reporter>): boolean {
+  if (!scene.primary.status.quorum.quorate) return false;
+  return listConfirming(scene).some(({ observation }) =>
+    valueOf(observation.proxmoxHa)?.manager?.services.some(({ node, state }) => node === name && state === 'recovery'),
+  );
+}
+
+function findStart(node: AssessedNode, { primary }: Scene<Reporter>): number | undefined {
+  if (node.left !== undefined) return node.left.atMs + (primary.clockOffsetMs ?? 0);
+  const toldMs = findOwnCause(node)?.sinceMs ?? null;
+  return toldMs === null ? node.entry?.lostAtMs : toldMs + (node.host?.clockOffsetMs ?? 0);
 }

@@ -16,6 +16,10 @@ export interface HostEntry {
   readonly contact: 'connected' | 'unreachable' | 'unknown';
   /** The app is not logged in, but the host has answered: it refuses the connection or the login, or shows its key. */
   readonly responds?: boolean;
+  /** Since when the app cannot reach it, in milliseconds since 1970. */
+  readonly lostAtMs?: number;
+  /** No agent answers on it. False while the app may still be connecting to one. */
+  readonly hasNoAgent?: boolean;
   /** It is in a standby that only the app knows. */
   readonly inStandby?: boolean;
   /** The app is changing it, so it may be away on purpose. */

@@ -21,7 +21,7 @@ export interface NodeFinding extends Finding {
 }
 
 /** The name of a program, a file or a node keeps its small first letter. */
-function asSentence(clause: string): string {
+export function asSentence(clause: string): string {
   const begun = clause.replace(/^(?!pmxcfs)[a-z](?=[a-z]*[ ,])/, (letter) => letter.toUpperCase());
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
