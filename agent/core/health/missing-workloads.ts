@@ -89,10 +89,15 @@ const hasResources = (assessment: Assessment): boolean =>
 export const hasWorkloads = (assessment: Assessment): boolean =>
   listRunning(assessment).length > 0 || listRequested(assessment).length > 0 || hasResources(assessment);
 
+/** The report names the workloads itself, so the reason leaves out a lead that says the same. */
 function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'reason'> {
-  const { fix, message: reason, remedy } = found;
+  const { cause, detail, fix, lead, quote, remedy } = found;
+  const said = quote && `${quote.tool} on ${quote.node} reports: "${quote.text}"`;
+  const reason = [...new Set([cause ?? lead, detail, said])].filter(Boolean).join(' ');
   if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
-  return { reason, nextStep: fix === 'steps' ? `${remedy.text} Repair offers the steps.` : remedyText(remedy) };
+  if (!isRepairable(found)) return { reason, nextStep: remedyText(remedy) || WATCH_HEALTH };
+  const repair = fix === 'steps' ? 'Repair offers the steps.' : 'Run Repair.';
+  return { reason, nextStep: [remedy.text, remedy.doNot, repair].filter(Boolean).join(' ') };
 }
 
 /** Explains why HA as a whole does nothing. Findings about quorum come first, because all else follows from them. */
@@ -112,7 +117,11 @@ function findReported({ now }: WorkloadScene): MissingWorkloads[] {
   const outages = results.flatMap(({ finding, subjects }) => {
     if (finding?.impact !== 'service') return [];
     const root = now.allFindings.find((found) => withEffects(found).map(findingKey).includes(findingKey(finding)));
-    return { root: root ?? finding, ids: subjects.filter(isWorkload) };
+    return {
+      root: root ?? finding,
+      ids:
+        finding.workloads?.flatMap(({ fate, id }) => (fate === 'unprotected' ? [] : id)) ?? subjects.filter(isWorkload),
+    };
   });
   return [
     ...[...Map.groupBy(outages, ({ root }) => root)].map(([root, same]) => ({

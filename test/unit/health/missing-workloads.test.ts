@@ -48,7 +48,7 @@ describe('the missing workloads', () => {
   test('of a cold start with a dead fence device are all resources, although none ran before', () => {
     assert.match(
       report(onPacemaker({ unfenced: ['n3'] })),
-      /^ends: app and db should be running, but are not\. .*fencing of n3 has failed.*power off n3 by hand.*Repair offers the steps\.$/,
+      /^ends: app and db should be running, but are not\. Fencing of n3 has failed.*power off n3 by hand.*Repair offers the steps\.$/,
     );
     assert.match(report(onPacemaker({})), /^waits: app and db should be running/);
   });

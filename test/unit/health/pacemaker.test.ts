@@ -23,10 +23,11 @@ test('a failed fencing is the cause of the outage, and is confirmed only for a n
   assert.deepEqual(listFaults(cluster), [
     'error fencing-failed: vip and app are down, and db is not promoted, because fencing of db3 has failed.',
   ]);
-  const { steps, text = '' } = cluster.findings[0]?.remedy ?? {};
+  const { doNot = '', steps, text = '' } = cluster.findings[0]?.remedy ?? {};
   assert.equal(steps, undefined);
-  assert.match(text, /^db3 is still running Corosync\..*"pcs stonith confirm db3 --force" only when no sign of life/);
-  assert.match(assessAnswers(answers).findings[0]?.remedy?.text ?? '', /"stonith_admin --confirm db3"/);
+  assert.match(text, /^db3 is still running Corosync\./);
+  assert.match(doNot, /^Do not run "pcs stonith confirm db3 --force" until no sign of life/);
+  assert.match(assessAnswers(answers).findings[0]?.remedy?.doNot ?? '', /"stonith_admin --confirm db3"/);
 });
 
 test('a confirmation by hand does not count as a fence device that works', () => {
@@ -199,4 +200,36 @@ test('the summary of Pacemaker 2.0 is read too, with its old names for the roles
       ['app', 'n2', false, true, 'unrunnable vip start'],
     ],
   );
+});
+
+const listFates = (answers: Record<string, string>, fault: string) => {
+  const found = assessAnswers(answers).findings.find((candidate) => candidate.fault === fault) ?? assert.fail(fault);
+  return [found.cause, ...(found.workloads ?? []).map(({ fate, id, nodes = [] }) => [id, fate, ...nodes].join(' '))];
+};
+
+test('a finding has its cause alone, and the fate of each resource', () => {
+  assert.deepEqual(listFates(load('fencing-failed'), 'fencing-failed'), [
+    'Fencing of db3 has failed.',
+    'vip awaits-fencing db3',
+    'app awaits-fencing db3',
+    'db not-promoted',
+  ]);
+  assert.deepEqual(listFates(load('failed-stop'), 'stop-failed'), [
+    'app failed to stop on db2, so Pacemaker starts it nowhere else.',
+    'app failing',
+  ]);
+  assert.ok(listFates(load('bans-prevent-failover'), 'failover-banned').includes('app unprotected'));
+});
+
+test('the name of a resource changes only the names in the findings', () => {
+  for (const state of ['bans-prevent-failover', 'deliberately-off', 'failed-stop', 'fencing-failed'])
+    for (const name of ['app_10.0.0.5', 'down', 'fencing', 'unclean', 'standby', 'app_start_0']) {
+      const rename = <Value>(value: Value): Value =>
+        JSON.parse(JSON.stringify(value).replaceAll(/(?<![a-z])(?<!the )app(?![a-z])/g, name)) as Value;
+      assert.deepEqual(
+        assessAnswers(rename(load(state))).findings,
+        rename(assessAnswers(load(state)).findings),
+        `${state} with ${name}`,
+      );
+    }
 });

@@ -20,8 +20,9 @@ const reportDoubleStarts: Probe = (facts) =>
     const places = [...Map.groupBy(all, (start) => listed(start.nodes))];
     const where = places.map(([names, some]) => `${describe(some)} on ${names}.`).join(' ');
     return reportFault(RUNNING_TWICE, {
-      message:
-        places.length === 1 ? `${describe(all)} twice: on ${listed(nodes)}.` : `${describe(all)} twice. ${where}`,
+      message: places.length === 1 ? `${describe(all)} twice: on ${listed(nodes)}.` : `${describe(all)} twice.`,
+      ...(places.length > 1 && { detail: where }),
+      workloads: all.map((start) => ({ id: start.id, fate: 'twice', nodes: start.nodes })),
       subjects: all.map(({ id }) => id),
       evidence: nodes.map((node) => ({
         node,

@@ -3,11 +3,11 @@ import { counted } from '../../counted.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
-import { withEffects, type Finding } from '../finding.ts';
+import { withEffects, withFate, type Finding } from '../finding.ts';
 import { HA_FAILED } from './ha-faults.ts';
 import { cleanUp, manageResources, readmitNode } from './pacemaker-fixes.ts';
 import {
-  describeFailure,
+  citeFailure,
   distinct,
   listFailures,
   listSome,
@@ -31,9 +31,9 @@ export function findExcludedNodes(cluster: PacemakerCluster): Finding[] {
     const reason = cause === 'on-fail' ? 'an action with on-fail=standby has failed there' : 'its node health is red';
     const steps = readmitNode(cluster, name);
     return reportFault(pacemakerFault('node-excluded'), {
-      message: [`${summary}, because ${reason}.`, ...failures.slice(0, 1).map(describeFailure), ...attributes].join(
-        ' ',
-      ),
+      message: `${summary}, because ${reason}.`,
+      detail: attributes.join(' '),
+      ...citeFailure(failures[0]),
       summary,
       nodes: [node],
       evidence: quoteFailures(cluster, failures),
@@ -57,10 +57,9 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
     const failures = listFailures(cluster, ids);
     const summary = `${id} has failed on ${listSome(failedOn)}`;
     return reportFault(HA_FAILED, {
-      message: [
-        `${summary}, and Pacemaker does not recover it, because it is unmanaged.`,
-        ...failures.slice(0, 1).map(describeFailure),
-      ].join(' '),
+      message: `${summary}, and Pacemaker does not recover it, because it is unmanaged.`,
+      ...citeFailure(failures[0]),
+      workloads: withFate([id], 'failing'),
       summary,
       severity: 'warning',
       subjects: [id],
@@ -69,20 +68,29 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
     });
   });
 
+const ABOUT_FAILURES = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
+
 /** `found`: the other findings. They already say what has failed where a resource is down, or cannot fail over. */
 export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly Finding[]): Finding[] {
   const { excluded = {}, exhausted = [], failCounts = [] } = cluster.status;
   const probes = cluster.forecast?.failedProbes ?? [];
-  const quoted = found.flatMap(withEffects).flatMap(({ evidence }) => evidence.map(({ text }) => text));
-  const named = found.flatMap(({ fault, subjects = [] }) => (fault === 'failover-fail-count' ? subjects : []));
+  const named = new Set(
+    found
+      .flatMap(withEffects)
+      .flatMap(({ check, fault = '', subjects = [] }) =>
+        check === 'workloads' || ABOUT_FAILURES.includes(fault) ? subjects : [],
+      ),
+  );
+  const unclean = cluster.status.nodes.flatMap(({ name, state }) => (state === 'unclean' ? name : []));
   return cluster.workloads.flatMap(({ cibId, id, ids, isFenceDevice, nodes }) => {
     const isReported = (node: string): boolean =>
-      excluded[node] === 'on-fail' || probes.some((probe) => probe.node === node && ids.includes(probe.resource));
+      excluded[node] === 'on-fail' ||
+      unclean.includes(node) ||
+      probes.some((probe) => probe.node === node && ids.includes(probe.resource));
     const counts = failCounts.filter(({ node, resource }) => ids.includes(resource) && !isReported(node));
     const failures = listFailures(cluster, ids);
     const evidence = quoteFailures(cluster, failures);
-    if (nodes.length === 0 || counts.length === 0) return [];
-    if (named.includes(id) || evidence.some(({ text }) => quoted.includes(text))) return [];
+    if (nodes.length === 0 || counts.length === 0 || named.has(id)) return [];
     const barred = distinct(exhausted.flatMap(({ node, resource }) => (ids.includes(resource) ? node : [])));
     const times = counts.reduce((sum, { count }) => sum + count, 0);
     const summary =
@@ -91,7 +99,8 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
         : `${id} has failed ${times === 1 ? 'once' : counted(times, 'time')} on ${listSome(distinct(counts.map(({ node }) => node)))}`;
     const rest = barred.length > 0 ? ', so Pacemaker does not start it there again' : '';
     return reportFault(pacemakerFault('past-failures'), {
-      message: [`${summary}${rest}.`, ...failures.slice(0, 1).map(describeFailure)].join(' '),
+      message: `${summary}${rest}.`,
+      ...citeFailure(failures[0]),
       summary,
       ...(barred.length === 0 && times < REPEATED && { severity: 'info' }),
       subjects: [id],

@@ -24,11 +24,14 @@ function confirmOff(cluster: PacemakerCluster, node: string): FixStep {
   );
 }
 
+const CORRUPTS = 'Confirming a node that still runs can corrupt shared data.';
+
 /** `signs`: sentences that say how the nodes are known to run. */
 export function refuseConfirmation({ steps = [], text }: Remedy, signs: readonly string[]): Remedy {
   const commands = listed(steps.map(({ command }) => `"${command}"`));
   return {
-    text: `${signs.join(' ')} ${text} Repair offers ${commands} only when no sign of life is left.`,
+    text: `${signs.join(' ')} ${text}`,
+    doNot: `Do not run ${commands} until no sign of life is left. ${CORRUPTS}`,
     command: SHOW_HISTORY,
   };
 }
@@ -41,9 +44,10 @@ export function confirmFencing(cluster: PacemakerCluster, nodes: readonly string
   const wait = nodes.some((node) => cluster.status.beingFenced?.includes(node))
     ? ' Pacemaker recovers the resources only after its running attempt has ended or timed out.'
     : '';
-  const text = `${first} power off ${names} by hand, and then confirm that to Pacemaker. Confirming a node that still runs can corrupt shared data.${wait}`;
+  const text = `${first} power off ${names} by hand, and then confirm that to Pacemaker.${wait}`;
   const remedy = {
     text,
+    doNot: `Do not confirm before you have checked the power. ${CORRUPTS}`,
     command: SHOW_HISTORY,
     steps: nodes.map((node) => confirmOff(cluster, node)),
     confirmation: `${names} ${isOrAre(nodes)} powered off. This was checked at the machine or its management controller.`,

@@ -4,23 +4,48 @@ import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-pro
 import { isOrAre } from '../../counted.ts';
 import { listLevels } from '../pacemaker/fencing-levels.ts';
 import { isOptedIn } from '../pacemaker/why-stopped.ts';
-import { isService, withGuestNodes } from '../pacemaker/workloads.ts';
+import { isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import { quote } from '../../shell-word.ts';
-import type { Finding, Remedy } from '../finding.ts';
+import { withFate, type Finding, type Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
 import { cleanUp, clusterStep, setProperty } from './pacemaker-fixes.ts';
 import { coverNodes, confirmFencing, SHOW_HISTORY } from './pacemaker-fence-fixes.ts';
-import { describeFailure, idsOf, listFailures, listSome, quoteFailures, SHOW_STATUS } from './pacemaker-words.ts';
+import {
+  citeFailure,
+  idsOf,
+  listFailures,
+  listSome,
+  listUnprotected,
+  quoteFailures,
+  SHOW_STATUS,
+} from './pacemaker-words.ts';
 
 export type Coverage =
   | { readonly kind: 'unknown' | 'disabled' }
   /** `unsure`: the devices without a host list. Only they themselves know their nodes, and watching does not log in to them. */
   | { readonly kind: 'covered'; readonly devices: readonly string[]; readonly unsure: readonly string[] }
-  /** `reason` is a sentence. `unusable` is missing unless the devices or their host lists are at fault. */
-  | { readonly kind: 'missing'; readonly reason: string; readonly unusable?: readonly string[] };
+  /** `unusable`: the devices that list the node, and that the fencer does not use. `lacksSbd`: the cluster relies on a watchdog. */
+  | {
+      readonly kind: 'missing';
+      readonly gap: 'device';
+      readonly unusable: readonly string[];
+      readonly lacksSbd: boolean;
+    }
+  /** Each fencing level has a device that cannot fence the node. */
+  | { readonly kind: 'missing'; readonly gap: 'level' };
+
+type Gap = Extract<Coverage, { kind: 'missing' }>;
+
+export function describeGap(coverage: Gap, node: string): string {
+  if (coverage.gap === 'level') return `Each fencing level of ${node} has a device that cannot fence it.`;
+  const { lacksSbd, unusable } = coverage;
+  return unusable.length > 0
+    ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or not allowed on any other node.`
+    : `No fence device lists ${node}${lacksSbd ? ', and sbd is not running there' : ''}.`;
+}
 
 export function findCoverage(
   cluster: Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'>,
@@ -62,15 +87,16 @@ export function findCoverage(
   const levels = listLevels(cib.constraints?.fencingLevels ?? [], node);
   if (usable.length === 0) {
     const unusable = listing.flatMap(({ id }) => (isUsable(id) ? [] : id));
-    const reason =
-      unusable.length > 0
-        ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or not allowed on any other node.`
-        : `No fence device lists ${node}${usesWatchdog && runsSbd === false ? ', and sbd is not running there' : ''}.`;
-    return { kind: 'missing', reason, unusable };
+    return {
+      kind: 'missing',
+      gap: 'device',
+      unusable,
+      lacksSbd: unusable.length === 0 && usesWatchdog && runsSbd === false,
+    };
   }
   if (devices.length === 0 && runsSbd === null) return { kind: 'unknown' };
   if (levels.length > 0 && !levels.some((level) => level.every((id) => usable.includes(id))))
-    return { kind: 'missing', reason: `Each fencing level of ${node} has a device that cannot fence it.` };
+    return { kind: 'missing', gap: 'level' };
   return {
     kind: 'covered',
     devices: [...devices.map(({ id }) => id), ...(runsSbd === true || hasWatchdog ? ['sbd'] : [])],
@@ -82,7 +108,7 @@ export function findCoverage(
 function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Remedy | null {
   const uncovered = nodes.flatMap((name) => {
     const coverage = findCoverage(cluster, name);
-    return coverage.kind === 'missing' && coverage.unusable ? { name, unusable: coverage.unusable } : [];
+    return coverage.kind === 'missing' && coverage.gap === 'device' ? { name, unusable: coverage.unusable } : [];
   });
   return uncovered.length === nodes.length ? coverNodes(cluster, uncovered) : null;
 }
@@ -99,7 +125,7 @@ function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFail
 /** `waiting`: the resources that are down until `awaited` are fenced. */
 export function reportUnclean(
   cluster: PacemakerCluster,
-  waiting: readonly string[],
+  waiting: readonly Workload[],
   awaited: readonly string[],
 ): Finding[] {
   const { nameOf, status } = cluster;
@@ -117,8 +143,8 @@ export function reportUnclean(
     node: nameOf(node),
     text: `Failed fencing action: ${status.fencingErrors?.[node] ?? 'Pacemaker gives no reason'}`,
   }));
-  const unpromoted = waiting.filter((id) => cluster.workloads.some((own) => own.id === id && own.nodes.length > 0));
-  const stopped = waiting.filter((id) => !unpromoted.includes(id));
+  const unpromoted = idsOf(waiting.filter((workload) => workload.nodes.length > 0));
+  const stopped = idsOf(waiting.filter((workload) => workload.nodes.length === 0));
   const down = Object.entries({ down: stopped, 'not promoted': unpromoted })
     .flatMap(([state, ids]) => (ids.length === 0 ? [] : `${listSome(ids)} ${isOrAre(ids)} ${state}`))
     .join(', and ');
@@ -130,10 +156,15 @@ export function reportUnclean(
       : `${down}, because fencing of ${names} has failed.`;
   return [
     reportFault(pacemakerFault(failed.length > 0 ? 'fencing-failed' : 'awaiting-fencing'), {
-      message: [failed.length > 0 ? failure : `${summary}.`, ...stops.slice(0, 1).map(describeFailure)].join(' '),
+      message: failed.length > 0 ? failure : `${summary}.`,
+      ...citeFailure(stops[0]),
+      ...(waiting.length > 0 && {
+        cause: failed.length > 0 ? `${summary}.` : `${names} ${isOrAre(nodes)} not fenced yet.`,
+      }),
+      workloads: [...withFate(stopped, 'awaits-fencing', nodes.map(nameOf)), ...withFate(unpromoted, 'not-promoted')],
       summary,
       nodes: nodes.map(nameOf),
-      ...(waiting.length > 0 ? { subjects: [...waiting, ...nodes.map(nameOf)] } : { impact: 'redundancy' }),
+      ...(waiting.length > 0 ? { subjects: [...idsOf(waiting), ...nodes.map(nameOf)] } : { impact: 'redundancy' }),
       evidence: [...errors, ...quoteFailures(cluster, stops)],
       remedy: endFencing(cluster, nodes, failed.length > 0),
     }),
@@ -148,7 +179,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   const { cib, nameOf, status } = cluster;
   const bare = listFenceTargets(cluster).flatMap((name) => {
     const coverage = findCoverage(cluster, name);
-    return coverage.kind === 'missing' ? { name, node: nameOf(name), text: coverage.reason } : [];
+    return coverage.kind === 'missing' ? { name, node: nameOf(name), coverage } : [];
   });
   if (bare.length === 0) return [];
   const nodes = bare.map(({ node }) => node);
@@ -160,8 +191,8 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
     [...(isClone ? promotedOn : own), ...lostOn].some((node) => hosts.includes(node)),
   );
   const subjects = [...nodes, ...idsOf(exposed.filter(isService))];
-  const evidence = bare.map(({ node, text }) => ({ node, text }));
-  const lacksSbd = bare.some(({ text }) => text.includes('sbd is not running'));
+  const evidence = bare.map(({ coverage, name, node }) => ({ node, text: describeGap(coverage, name) }));
+  const lacksSbd = bare.some(({ coverage }) => coverage.gap === 'device' && coverage.lacksSbd);
   const hasNone = cib?.fenceDevices?.length === 0 && !lacksSbd;
   const message = hasNone
     ? 'Pacemaker has no way to fence a node, so it cannot recover resources.'
@@ -174,13 +205,22 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
     text: 'Pacemaker uses only the fencing levels of a node that has some. Correct or delete them, so that all devices of one level can fence the node.',
     command: 'cibadmin --query --scope fencing-topology',
   };
-  const hasBadLevels = bare.every(({ text: reason }) => reason.startsWith('Each fencing level'));
+  const hasBadLevels = bare.every(({ coverage }) => coverage.gap === 'level');
   const remedy = coverByDevices(cluster, names) ??
     (hasBadLevels ? levels : null) ?? {
       text: hasNone ? 'Configure a fence device for every node, and test it.' : text,
       command: `stonith_admin --list ${quote(names[0] ?? '')}`,
     };
-  return [reportFault(pacemakerFault('node-unfenceable'), { message, nodes, subjects, evidence, remedy })];
+  return [
+    reportFault(pacemakerFault('node-unfenceable'), {
+      message,
+      nodes,
+      subjects,
+      workloads: listUnprotected(exposed),
+      evidence,
+      remedy,
+    }),
+  ];
 }
 
 function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
@@ -196,7 +236,8 @@ function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
     'Check the address and the password of the device, and that its agent is installed on all nodes. Pacemaker starts it again when the failures are cleared.';
   return [
     reportFault(pacemakerFault('fence-device-failed'), {
-      message: [`${summary}.`, ...failures.slice(0, 1).map(describeFailure)].join(' '),
+      message: `${summary}.`,
+      ...citeFailure(failures[0]),
       summary,
       evidence: quoteFailures(cluster, failures),
       remedy: { text, command: SHOW_STATUS, steps: cleanUp(cluster, ids, 'stonith') },

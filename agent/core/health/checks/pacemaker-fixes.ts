@@ -210,9 +210,9 @@ export function removeObstacles(cluster: PacemakerCluster, obstacles: readonly O
     kind === 'unavailable' &&
     (detail === 'standby' || detail === 'maintenance' || isExcluded(node)) &&
     resume(node).length > 0;
-  const isLocation = ({ detail, kind }: Obstacle): boolean => kind === 'constraint' && detail in locations;
-  const isColocation = ({ detail }: Obstacle): boolean =>
-    cluster.cib?.constraints?.dependencies.some(({ id }) => id === detail) === true;
+  const isLocation = ({ detail, kind }: Obstacle): boolean => kind === 'constraint' && Object.hasOwn(locations, detail);
+  const isColocation = ({ detail, kind }: Obstacle): boolean =>
+    kind === 'constraint' && cluster.cib?.constraints?.dependencies.some(({ id }) => id === detail) === true;
   const isPermanent = obstacles.length > 0 && obstacles.every(({ kind }) => kind === 'constraint');
   const chosen = [
     selectNodes(obstacles, isLeftover),

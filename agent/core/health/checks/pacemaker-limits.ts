@@ -10,7 +10,7 @@ import { findOrderLoop } from '../pacemaker/order-loops.ts';
 import type { Workload } from '../pacemaker/workloads.ts';
 import { findCoverage } from './pacemaker-fencing.ts';
 import { clusterStep, deleteConstraint, removeMeta } from './pacemaker-fixes.ts';
-import { idsOf, listSome, SHOW_SCORES, SHOW_STATUS } from './pacemaker-words.ts';
+import { idsOf, listSome, listUnprotected, SHOW_SCORES, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 
 /** `cause` is a clause without a full stop. */
 export function findLimitingSetting(
@@ -72,13 +72,16 @@ export function findOrderLoops(cluster: PacemakerCluster): Finding[] {
   const last = loop?.constraints.at(-1);
   if (loop === null || last === undefined) return [];
   const subjects = idsOf(loop.workloads);
-  const isDown = loop.workloads.some(({ nodes }) => nodes.length === 0);
+  const down = loop.workloads.filter(({ nodes }) => nodes.length === 0);
+  const isDown = down.length > 0;
   const summary = `${listSome(subjects)} cannot ${isDown ? 'start' : 'fail over'}`;
   return [
     reportFault(pacemakerFault(isDown ? 'order-loop' : 'no-failover'), {
       message: `${summary}: their order is a loop, so each waits for another.`,
+      ...(isDown && { cause: `The start order of ${listSome(subjects)} is a loop.` }),
       summary,
       subjects,
+      workloads: [...down.map(toOutage), ...listUnprotected(loop.workloads)],
       evidence: [{ node: cluster.runner, text: `Order constraints of the loop: ${listed(loop.constraints)}.` }],
       remedy: {
         text: `Delete the constraint that is wrong. The command deletes ${last}, which is the last in the configuration.`,

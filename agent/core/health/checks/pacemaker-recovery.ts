@@ -12,7 +12,7 @@ import {
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';
-import type { Finding } from '../finding.ts';
+import { withFate, type Finding } from '../finding.ts';
 import type { Transition } from '../observation/pacemaker-facts.ts';
 import { answerFor, type CheckResult } from './answers.ts';
 import { findCoverage } from './pacemaker-fencing.ts';
@@ -22,6 +22,7 @@ import {
   describeObstacles,
   distinct,
   findMainObstacle,
+  keyOfObstacle,
   listSome,
   quoteObstacles,
   SHOW_SCORES,
@@ -52,11 +53,14 @@ function report(cluster: PacemakerCluster, first: Casualty, all: readonly Casual
   const obstacles = reason.kind === 'placement' ? reason.obstacles : [];
   const known = describeObstacles(obstacles);
   const summary = `${listSome(subjects)} cannot fail over from ${node}`;
+  const workloads = withFate(subjects, 'unprotected');
   const evidence = quoteObstacles(cluster, obstacles);
   if (!isExplained(first)) {
     const cause = lacksPromotion ? `promote no other instance of ${root.id}` : `start ${root.id} on no other node`;
     return reportFault(pacemakerFault('no-failover'), {
-      message: `${summary}: Pacemaker would ${cause}.${known && ` Also, ${known}.`}`,
+      message: `${summary}: Pacemaker would ${cause}.`,
+      detail: known && `Also, ${known}.`,
+      workloads,
       summary,
       subjects,
       evidence: [
@@ -76,6 +80,7 @@ function report(cluster: PacemakerCluster, first: Casualty, all: readonly Casual
     message: `${summary}: ${known || 'there is no other node'}.`,
     summary,
     subjects,
+    workloads,
     nodes:
       main === 'unavailable'
         ? obstacles.flatMap((obstacle) => (obstacle.kind === main ? cluster.nameOf(obstacle.node) : []))
@@ -149,7 +154,7 @@ export function checkRecovery(cluster: PacemakerCluster): (CheckResult | Finding
   }
   // One ban or one standby often affects several resources.
   const causeOf = (casualty: Casualty): string =>
-    `${casualty.node} ${casualty.reason.kind === 'placement' && isExplained(casualty) ? describeObstacles(casualty.reason.obstacles) : casualty.root.id}`;
+    `${casualty.node} ${casualty.reason.kind === 'placement' && isExplained(casualty) ? casualty.reason.obstacles.map((obstacle) => `${keyOfObstacle(obstacle)} ${obstacle.node}`).join() : casualty.root.id}`;
   const found = [...Map.groupBy(casualties, causeOf).values()].flatMap((same) =>
     same.slice(0, 1).map((first) => report(cluster, first, same)),
   );

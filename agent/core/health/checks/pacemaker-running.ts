@@ -13,7 +13,7 @@ import { reportUnclean } from './pacemaker-fencing.ts';
 import { findLimitingSetting } from './pacemaker-limits.ts';
 import { cleanUp, refresh, retryResource, restartClone, removeObstacles, reconnect } from './pacemaker-fixes.ts';
 import {
-  describeFailure,
+  citeFailure,
   describeObstacles,
   distinct,
   findMainObstacle,
@@ -24,6 +24,7 @@ import {
   quoteObstacles,
   SHOW_SCORES,
   SHOW_STATUS,
+  toOutage,
 } from './pacemaker-words.ts';
 
 export const isServing = ({ needsPromotion }: Workload, place: Pick<Workload, 'nodes' | 'promotedOn'>): boolean =>
@@ -60,20 +61,20 @@ function describeOff({ lacksPromotion, reason, root }: Diagnosis, workload: Work
 
 const describeDown = (ids: readonly string[]): string => `${listSome(ids)} ${isOrAre(ids)} not running`;
 
-/** `rest`: the words after the state of the resources, which begin with their punctuation. */
-type Explanation = Omit<Occurrence, 'message'> & { readonly fault: Fault; readonly rest: string };
+/** `clause` follows the state of the resources in the lead. Null where no cause is known. `cause` is that clause unless it is given. */
+type Explanation = Omit<Occurrence, 'message'> & { readonly fault: Fault; readonly clause: string | null };
 
 function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation {
   const failures = listFailures(cluster, root.ids);
   const stop = failures.find(({ operation }) => operation === 'stop');
   const [failure = failures[0]] = stop === undefined ? [] : [stop];
   const fix = { command: SHOW_STATUS, steps: cleanUp(cluster, [root.cibId]) };
-  const words = failure === undefined ? '' : ` ${describeFailure(failure)}`;
   const evidence = quoteFailures(cluster, failures);
   if (stop === undefined)
     return {
       fault: HA_FAILED,
-      rest: `: ${root.id} has failed, and Pacemaker is blocked from recovering it.${words}`,
+      clause: `${root.id} has failed, and Pacemaker is blocked from recovering it`,
+      ...citeFailure(failure),
       evidence,
       remedy: {
         ...fix,
@@ -83,7 +84,8 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
     };
   return {
     fault: pacemakerFault('stop-failed'),
-    rest: `: ${root.id} failed to stop on ${stop.node}, so Pacemaker starts it nowhere else.${words}`,
+    clause: `${root.id} failed to stop on ${stop.node}, so Pacemaker starts it nowhere else`,
+    ...citeFailure(failure),
     evidence,
     remedy: {
       ...fix,
@@ -110,15 +112,20 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
     ...said.map((text) => ({ node: nameOf(status.dc ?? ''), text: `crm_simulate on ${root.id}: ${text}.` })),
   ];
   if (failure !== undefined || root.state === 'failed') {
-    const rest = `: ${root.id} has failed.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`;
-    return { fault: HA_FAILED, rest, evidence, remedy: retryResource(cluster, root.cibId) };
+    return {
+      fault: HA_FAILED,
+      clause: `${root.id} has failed`,
+      ...citeFailure(failure),
+      evidence,
+      remedy: retryResource(cluster, root.cibId),
+    };
   }
   const setting = findLimitingSetting(cluster, root, lacksPromotion);
   if (setting !== null) {
     const fault = lacksPromotion ? pacemakerFault('not-promoted') : HA_NOT_RUNNING;
-    return { fault, severity: 'error', rest: `: ${setting.cause}.`, evidence, remedy: setting.remedy };
+    return { fault, severity: 'error', clause: setting.cause, evidence, remedy: setting.remedy };
   }
-  const cause = lacksPromotion
+  const refusal = lacksPromotion
     ? 'Pacemaker finds no instance that it may promote'
     : `Pacemaker finds no node for ${root.id}`;
   const pending = (root.lostOn ?? []).length > 0 ? `Pacemaker no longer monitors ${listed(root.lostOn ?? [])}` : null;
@@ -127,7 +134,11 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
     fault: lacksPromotion ? pacemakerFault('not-promoted') : HA_NOT_RUNNING,
     // Without the scheduler's answer, Pacemaker may be about to start it.
     severity: isSure ? 'error' : 'warning',
-    rest: `${pending !== null || isSure ? `: ${pending ?? cause}` : ' on any online node'}.${known && ` Also, ${known}.`}`,
+    clause: pending ?? (isSure ? refusal : null),
+    ...(pending === null &&
+      isSure &&
+      lacksPromotion && { cause: `Pacemaker finds no instance of ${root.id} that it may promote.` }),
+    detail: known && `Also, ${known}.`,
     evidence,
     remedy: lacksPromotion
       ? restartClone(cluster, root)
@@ -142,10 +153,13 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
   const { isComplete, obstacles } = reason;
   if (!isComplete || obstacles.length === 0) return explainOther(cluster, diagnosis, describeObstacles(obstacles));
   const main = findMainObstacle(obstacles);
+  const clause = describeObstacles(obstacles);
   const [failure] = main === 'fail-count' ? listFailures(cluster, root.ids) : [];
   return {
     fault: pacemakerFault(main === 'fail-count' ? main : main === 'ban' ? 'resource-banned' : 'no-eligible-node'),
-    rest: `: ${describeObstacles(obstacles)}.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`,
+    clause,
+    cause: `No node can ${diagnosis.lacksPromotion ? 'promote' : 'run'} ${root.id}: ${clause}.`,
+    ...citeFailure(failure),
     evidence: quoteObstacles(cluster, obstacles),
     remedy: removeObstacles(cluster, obstacles),
   };
@@ -156,7 +170,7 @@ interface Outage extends Diagnosis {
 }
 
 function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Outage[]): Finding[] {
-  const { fault, rest, ...details } = explain(cluster, first);
+  const { clause, fault, ...details } = explain(cluster, first);
   const { lacksPromotion, root } = first;
   const subjects = distinct(all.map(({ workload }) => workload.id));
   const dependents = subjects.filter((id) => id !== root.id);
@@ -166,10 +180,19 @@ function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Ou
       : lacksPromotion
         ? `${root.id} is not promoted${dependents.length === 0 ? '' : `, and ${describeDown(dependents)}`}`
         : describeDown(subjects);
-  const found = reportFault(fault, { ...details, message: `${summary}${rest}`, summary, subjects });
+  const workloads = all.map(({ workload }) => toOutage(workload));
+  const found = reportFault(fault, {
+    cause: `${clause ?? `Pacemaker has not ${lacksPromotion ? 'promoted' : 'started'} ${root.id}`}.`,
+    ...details,
+    message: clause === null ? `${summary} on any online node.` : `${summary}: ${clause}.`,
+    summary,
+    subjects,
+    workloads,
+  });
   if (dependents.length === 0) return [found];
   const message = `${listSome(dependents)} ${dependents.length === 1 ? 'depends' : 'depend'} on ${root.id}.`;
-  return [{ ...found, effects: [reportFault(pacemakerFault('dependency-down'), { message, subjects: dependents })] }];
+  const effect = { message, subjects: dependents, workloads: workloads.filter(({ id }) => id !== root.id) };
+  return [{ ...found, effects: [reportFault(pacemakerFault('dependency-down'), effect)] }];
 }
 
 /** A clone that still serves has lost redundancy, unless an administrator has banned it from that node. */
@@ -194,10 +217,8 @@ function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Findin
   const summary = `${clone.id} has failed on ${listSome(nodes)}`;
   return [
     reportFault(pacemakerFault('clone-instance-failed'), {
-      message: [
-        `${summary}, and Pacemaker does not start it there again.`,
-        ...failures.slice(0, 1).map(describeFailure),
-      ].join(' '),
+      message: `${summary}, and Pacemaker does not start it there again.`,
+      ...citeFailure(failures[0]),
       summary,
       subjects: [clone.id],
       evidence: quoteFailures(cluster, failures),
@@ -222,9 +243,8 @@ function findLostRemoteNodes(cluster: PacemakerCluster, scene: Scene): Finding[]
     if (isExpected || (failures.length === 0 && isStarting)) return [];
     const summary = `The ${container === undefined ? 'remote' : 'guest'} node ${name} is offline`;
     return reportFault(pacemakerFault('remote-node-lost'), {
-      message: [`${summary}: Pacemaker has no connection to it.`, ...failures.slice(0, 1).map(describeFailure)].join(
-        ' ',
-      ),
+      message: `${summary}: Pacemaker has no connection to it.`,
+      ...citeFailure(failures[0]),
       summary,
       nodes: [name],
       subjects: [name],
@@ -261,7 +281,18 @@ function findDelayedStarts(cluster: PacemakerCluster, starting: readonly Workloa
   const summary = `${describeDown(subjects)} yet`;
   const { cause, text } = explainDelay(cluster);
   const remedy = { text, command: SHOW_STATUS };
-  return [reportFault(HA_NOT_RUNNING, { message: `${summary}: ${cause}.`, summary, subjects, remedy })];
+  // crm_mon lists the node of a resource as soon as its start begins.
+  const workloads = starting.map((workload) => toOutage(workload.isClone ? workload : { ...workload, nodes: [] }));
+  return [
+    reportFault(HA_NOT_RUNNING, {
+      message: `${summary}: ${cause}.`,
+      cause: `${cause}.`,
+      summary,
+      subjects,
+      workloads,
+      remedy,
+    }),
+  ];
 }
 
 /** Gives the resources with the same answer one result, because the page gets all results each second. */
@@ -319,7 +350,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     ...findDelayedStarts(cluster, starting),
     ...reportUnclean(
       cluster,
-      idsOf(waiting.map(({ workload }) => workload)),
+      waiting.map(({ workload }) => workload),
       waiting.flatMap(({ nodes }) => nodes),
     ),
     ...[
@@ -337,9 +368,18 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
 
 /** Adds the resources that can run only on the lost remote node. */
 function withStranded(lost: Finding, outages: readonly Outage[]): Finding {
-  const subjects = outages.flatMap(({ root, workload }) => (lost.nodes.includes(root.id) ? workload.id : []));
-  if (subjects.length === 0) return lost;
+  const stranded = outages.flatMap(({ root, workload }) => (lost.nodes.includes(root.id) ? workload : []));
+  if (stranded.length === 0) return lost;
+  const subjects = idsOf(stranded);
   const summary = describeDown(subjects);
   const message = `${summary}, because ${listed(lost.nodes)} is offline and no other node is allowed.`;
-  return { ...lost, effects: [reportFault(pacemakerFault('no-eligible-node'), { message, summary, subjects })] };
+  const workloads = stranded.map(toOutage);
+  const effect = reportFault(pacemakerFault('no-eligible-node'), {
+    message,
+    cause: lost.lead,
+    summary,
+    subjects,
+    workloads,
+  });
+  return { ...lost, workloads, effects: [effect] };
 }

@@ -3,9 +3,9 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
 import { OBSTACLES, OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
-import type { Workload } from '../pacemaker/workloads.ts';
+import { isService, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
-import type { Evidence } from '../finding.ts';
+import { withFate, type Evidence, type Finding, type WorkloadFate } from '../finding.ts';
 import type { FailedAction } from '../observation/observation.ts';
 
 export const SHOW_STATUS = 'crm_mon --one-shot --inactive --failcounts';
@@ -20,6 +20,16 @@ export const listSome = (names: readonly string[]): string =>
 
 export const idsOf = (workloads: readonly Workload[]): string[] => workloads.map(({ id }) => id);
 
+/** The fate of a resource that does not serve. A blocked one may still be active. */
+export const toOutage = ({ id, nodes, state }: Workload): WorkloadFate => ({
+  id,
+  fate: state === 'blocked' ? 'failing' : nodes.length > 0 ? 'not-promoted' : 'down',
+});
+
+/** The services among these that run now. */
+export const listUnprotected = (workloads: readonly Workload[]): WorkloadFate[] =>
+  withFate(idsOf(workloads.filter((workload) => isService(workload) && workload.nodes.length > 0)), 'unprotected');
+
 const NODE_STATES: Readonly<Record<string, string>> = {
   standby: 'in standby',
   maintenance: 'in maintenance mode',
@@ -27,11 +37,14 @@ const NODE_STATES: Readonly<Record<string, string>> = {
   'on-fail': 'in standby after a failed action',
 };
 
+/** crm_simulate adds the agent's exit reason in parentheses. */
+const toExitStatus = (result: string): string => result.replace(/ \(.*/, '');
+
 function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly string[]): string {
   const names = listSome(nodes);
   const clauses = {
     'fail-count': `${resource} has reached its failure limit on ${names}`,
-    probe: `the probe of ${resource} on ${names} has answered "${detail.replace(/ \(.*/, '')}"`,
+    probe: `the probe of ${resource} on ${names} has answered "${toExitStatus(detail)}"`,
     ban: `${resource} is banned from ${names}`,
     condition: `the rule ${detail} keeps ${resource} off ${names}`,
     unavailable: `${names} ${isOrAre(nodes)} ${NODE_STATES[detail] ?? detail}`,
@@ -43,10 +56,17 @@ function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly 
   return clauses[kind];
 }
 
+/** Obstacles with the same key differ only in their nodes. Permanent constraints count as one, whatever their ids. */
+export function keyOfObstacle({ detail, kind, resource }: Obstacle): string {
+  if (kind === 'unavailable') return `${kind} ${detail}`;
+  if (kind === 'probe') return `${kind} ${resource} ${toExitStatus(detail)}`;
+  return `${kind} ${resource} ${kind === 'condition' || detail === OPT_IN ? detail : ''}`;
+}
+
 /** A clause without a full stop, with the obstacles that are easiest to remove first. */
 export function describeObstacles(obstacles: readonly Obstacle[]): string {
   const sorted = obstacles.toSorted((a, b) => OBSTACLES.indexOf(a.kind) - OBSTACLES.indexOf(b.kind));
-  const clauses = [...Map.groupBy(sorted, (obstacle) => describeObstacle(obstacle, [])).values()].flatMap((same) =>
+  const clauses = [...Map.groupBy(sorted, keyOfObstacle).values()].flatMap((same) =>
     same.slice(0, 1).map((first) => describeObstacle(first, distinct(same.map(({ node }) => node)))),
   );
   return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
@@ -64,8 +84,12 @@ export const quoteFailures = ({ nameOf }: PacemakerCluster, failures: readonly F
     text: `Failed action: ${resource} ${operation}: ${reason}`,
   }));
 
-export const describeFailure = ({ node, operation, reason, resource }: FailedAction): string =>
+const describeFailure = ({ node, operation, reason, resource }: FailedAction): string =>
   `The ${operation} of ${resource} on ${node} failed: ${reason.replace(/\.?$/, '.')}`;
+
+/** The fields of a finding that tell of this failure. */
+export const citeFailure = (failure: FailedAction | undefined): Pick<Finding, 'detail'> =>
+  failure === undefined ? {} : { detail: describeFailure(failure) };
 
 /** Says which log has more than the exit reason of the newest failure. It begins with a space, and is empty without a failure. */
 export function pointToLog(cluster: PacemakerCluster, ids: readonly string[]): string {

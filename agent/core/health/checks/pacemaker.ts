@@ -17,7 +17,7 @@ import { checkFencing } from './pacemaker-fencing.ts';
 import { mayActOn, setProperty, resumeNode, manageResources } from './pacemaker-fixes.ts';
 import { checkRecovery } from './pacemaker-recovery.ts';
 import { checkRunning, describeScene, isServing } from './pacemaker-running.ts';
-import { idsOf, listSome, SHOW_STATUS } from './pacemaker-words.ts';
+import { idsOf, listSome, listUnprotected, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 
 function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[] {
   const { cluster } = facts;
@@ -81,16 +81,24 @@ function findSwitchedOff(cluster: PacemakerCluster, facts: Facts): Finding[] {
     const step = isAgentCluster(facts)
       ? { node: runner, title, command: 'pvecm ha resume' }
       : setProperty(cluster, title, 'maintenance-mode', false);
-    return [reportFault(HA_PAUSED, { message, summary: 'Maintenance mode', remedy: resume([step]) })];
+    return [
+      reportFault(HA_PAUSED, {
+        message,
+        summary: 'Maintenance mode',
+        workloads: listUnprotected(workloads),
+        remedy: resume([step]),
+      }),
+    ];
   }
   const found: Finding[] = [];
   const paused = status.nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));
   if (paused.length > 0) {
     const summary = `${listed(paused.map(nameOf))} ${isOrAre(paused)} in maintenance mode`;
-    const subjects = idsOf(workloads.filter(({ nodes }) => nodes.some((node) => paused.includes(node))));
+    const there = workloads.filter(({ nodes }) => nodes.some((node) => paused.includes(node)));
+    const subjects = [...paused, ...idsOf(there)];
     const message = `${summary}: HA does not recover resources there.`;
     const remedy = resume(paused.flatMap((node) => resumeNode(cluster, node, 'maintenance')));
-    found.push(reportFault(HA_PAUSED, { message, summary, remedy, subjects: [...paused, ...subjects] }));
+    found.push(reportFault(HA_PAUSED, { message, summary, remedy, subjects, workloads: listUnprotected(there) }));
   }
   if (status.stopsAll === true) {
     const summary = 'All resources are stopped';
@@ -119,6 +127,7 @@ function findSwitchedOff(cluster: PacemakerCluster, facts: Facts): Finding[] {
         message: `${summary}: Pacemaker does not recover ${subjects.length === 1 ? 'it' : 'them'}.`,
         summary,
         subjects,
+        workloads: listUnprotected(same),
         remedy: manageResources(cluster, same),
       }),
     );
@@ -137,12 +146,23 @@ function findLeftStopped(cluster: PacemakerCluster, { changes }: Facts): Finding
     workload.state !== 'blocked' &&
     !isServing(workload, workload) &&
     !isSwitchedOff(diagnose(scene, workload).reason);
-  const subjects = cluster.status.stopsAll === true ? [] : idsOf(workloads.filter(isLeft));
+  const left = cluster.status.stopsAll === true ? [] : workloads.filter(isLeft);
+  const subjects = idsOf(left);
   if (subjects.length === 0) return [];
   const summary = `${listSome(subjects)} ${isOrAre(subjects)} not running`;
-  const message = `${summary}. Pacemaker does not start or promote resources in maintenance mode.`;
+  const cause = 'Pacemaker does not start or promote resources in maintenance mode.';
   const remedy = { text: 'Turn off maintenance mode.', command: SHOW_STATUS };
-  return [reportFault(HA_NOT_RUNNING, { message, summary, subjects, remedy })];
+  return [
+    reportFault(HA_NOT_RUNNING, {
+      message: `${summary}.`,
+      detail: cause,
+      cause,
+      summary,
+      subjects,
+      workloads: left.map(toOutage),
+      remedy,
+    }),
+  ];
 }
 
 export const probePacemaker: Probe = (facts) => {
@@ -153,7 +173,14 @@ export const probePacemaker: Probe = (facts) => {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
     const text = 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".';
     const message = `${summary}, so it does not start or recover resources.`;
-    return [reportFault(NO_DC, { message, summary, remedy: { text, command: SHOW_STATUS } })];
+    return [
+      reportFault(NO_DC, {
+        message,
+        summary,
+        workloads: listUnprotected(cluster.workloads),
+        remedy: { text, command: SHOW_STATUS },
+      }),
+    ];
   }
   if (resources.length === 0) return checkFencing(cluster);
   const results = [

@@ -54,7 +54,8 @@ const nodesDiffer = onCib('Pacemaker’s nodes do not match corosync.conf.', ({ 
   if (odd.length === 0) return [];
   const gone = odd.flatMap(({ name, state }) => (state === 'offline' || state === 'unclean' ? name : []));
   return {
-    message: `Pacemaker's nodes do not match corosync.conf: ${listed(odd.map(({ name }) => name))}. Pacemaker may try to fence a node that no longer exists.`,
+    message: `Pacemaker's nodes do not match corosync.conf: ${listed(odd.map(({ name }) => name))}.`,
+    detail: 'Pacemaker may try to fence a node that no longer exists.',
     nodes: odd.map(({ name }) => name),
     seen: `crm_mon lists ${listed(odd.map(({ name, nodeId }) => `${name} with ID ${nodeId}`))}.`,
     remedy:
@@ -76,7 +77,8 @@ const dlmPolicy = onCib('DLM runs, but no-quorum-policy is not freeze.', ({ cib,
   const policy = cib.properties['no-quorum-policy'] ?? 'stop';
   if (policy === 'freeze' || !(cib.hasDlm || runsDaemon(host.observation, 'dlm_controld'))) return [];
   return {
-    message: 'DLM needs no-quorum-policy=freeze. Without quorum it cannot stop, and the failed stop fences every node.',
+    message: 'DLM needs no-quorum-policy=freeze.',
+    detail: 'Without quorum it cannot stop, and the failed stop fences every node.',
     seen: `no-quorum-policy is ${policy}.`,
     remedy: {
       text: 'Freeze the resources without quorum.',
@@ -99,7 +101,8 @@ const quorumIgnored = onCib(
       severity: nodes.length > 2 ? 'warning' : 'info',
       seen: 'no-quorum-policy is ignore.',
       remedy: {
-        text: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}Let a node without quorum stop its resources.${isQuorate ? '' : ' Wait until the cluster has quorum, or they stop at once.'}`,
+        text: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}Let a node without quorum stop its resources.`,
+        ...(!isQuorate && { doNot: 'Do not change it before the cluster has quorum, or they stop at once.' }),
         steps: [setProperty(host.name, 'no-quorum-policy', 'stop')],
         ...((needsBoth || !isQuorate) && { isManual: true }),
       },
@@ -118,21 +121,23 @@ const watchdogWait = onCib(
     const { hasDisk, watchdogS } = slowest.sbd;
     const name = propertyName(cib, 'watchdog-timeout');
     const seen = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
-    const warn = (message: string): Seen => ({
+    const warn = (message: string, detail: string): Seen => ({
       message,
+      detail,
       seen,
       remedy: fixTimers(facts, 'watchdogWait', `Adjust ${name} to sbd.`),
     });
     if (mustNotWaitForWatchdog(fencing, hasDisk))
-      return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
+      return warn(
+        `${name} is set, although sbd has a disk.`,
+        'A node that still reads the disk does not reset itself.',
+      );
     const harm = 'A node may count as fenced while it still runs.';
     if (watchdogWaitS < 0)
       return nodes.some(({ sbd }) => sbd.watchdogS !== watchdogS)
-        ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ. ${harm}`)
+        ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ.`, harm)
         : [];
-    return watchdogWaitS >= leastWaitS(watchdogS)
-      ? []
-      : warn(`${name} is less than twice the watchdog timeout. ${harm}`);
+    return watchdogWaitS >= leastWaitS(watchdogS) ? [] : warn(`${name} is less than twice the watchdog timeout.`, harm);
   },
 );
 
@@ -217,15 +222,45 @@ const unsafeOptions = onCib(
 const CIB = { check: 'recovery', needs: ['cib'] } as const;
 
 export const PACEMAKER_SETTING_FAULTS = onDemand(CIB, {
-  'dlm-quorum-policy': { ...dlmPolicy, explains: ['quorum-ignored'] },
-  'quorum-ignored': quorumIgnored,
-  'watchdog-wait': watchdogWait,
-  'fencing-timeout': fencingTimeout,
-  'fence-option': unsafeOptions,
-  'fence-race': { ...fenceRace, severity: 'info' },
-  'sbd-start-delay': { ...startDelay, severity: 'info' },
+  'dlm-quorum-policy': {
+    ...dlmPolicy,
+    fixSummary: 'Set the cluster property `no-quorum-policy` to `freeze` with the command of the finding.',
+    explains: ['quorum-ignored'],
+  },
+  'quorum-ignored': {
+    ...quorumIgnored,
+    fixSummary:
+      'Set `no-quorum-policy` to `stop` with the command of the finding. With two nodes, first set `two_node: 1` or add a QDevice.',
+  },
+  'watchdog-wait': {
+    ...watchdogWait,
+    fixSummary:
+      'Run the commands of the finding. Without an sbd disk, the property must be at least twice the watchdog timeout. With a disk, it must not be set.',
+  },
+  'fencing-timeout': {
+    ...fencingTimeout,
+    fixSummary:
+      'Raise `stonith-timeout` with the command of the finding. See [Timers that depend on the token](configuration.md#timers-that-depend-on-the-token).',
+  },
+  'fence-option': {
+    ...unsafeOptions,
+    fixSummary: 'Run the commands of the finding, which correct the options of the device.',
+  },
+  'fence-race': {
+    ...fenceRace,
+    fixSummary:
+      'Give the fence devices a random delay with the commands of the finding, or [add a QDevice](guides/add-qdevice.md).',
+    severity: 'info',
+  },
+  'sbd-start-delay': {
+    ...startDelay,
+    fixSummary: 'Raise `SBD_DELAY_START` with the commands of the finding. It takes effect at the next boot.',
+    severity: 'info',
+  },
   'manager-nodes': {
     ...nodesDiffer,
+    fixSummary:
+      'Remove the outdated node names from Pacemaker with the commands of the finding. If a node that Pacemaker knows by a wrong name is online, restart Corosync and Pacemaker there first.',
     healthCheck: 'too',
     during: ['files', 'membership'],
     explains: ['fencing-failed', 'awaiting-fencing'],

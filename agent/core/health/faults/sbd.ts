@@ -1,6 +1,7 @@
 /** Faults of sbd on clusters without our agent, which sets sbd up itself. They follow the checks of crmsh, Trento and pcs. */
 import { listed } from '../../conf/named-node.ts';
 import { isTrue, secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
+import type { TimerEdit } from '../../conf/watchdogs/timer-advice.ts';
 import { distrustsQDevice, findShortMsgwait, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
 import { fencingTimes } from '../../conf/watchdogs/times.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
@@ -74,6 +75,11 @@ function chooseValue(nodes: readonly SbdNode[], name: string): string | undefine
   return [...Map.groupBy(values, (value) => value)].sort((a, b) => b[1].length - a[1].length)[0]?.[0];
 }
 
+const TIMER_VARIABLES: Readonly<Partial<Record<TimerEdit['kind'], string>>> = {
+  watchdog: 'SBD_WATCHDOG_TIMEOUT',
+  'start-delay': 'SBD_DELAY_START',
+};
+
 function findDifferingSettings(_hosts: unknown, facts: Facts): Occurrence[] {
   const nodes = listSbdNodes(facts);
   const differing = [...new Set(nodes.flatMap(({ details }) => Object.keys(details.settings)))].filter(
@@ -86,7 +92,7 @@ function findDifferingSettings(_hosts: unknown, facts: Facts): Occurrence[] {
     watchdog.length > 0 && (differing.includes('SBD_WATCHDOG_TIMEOUT') || beforeRestart === watchdog);
   const setsDelay = startDelay.length > 0 && differsInStartDelay(nodes);
   const timers = setsWatchdog ? watchdog : setsDelay ? startDelay : beforeRestart;
-  const rest = differing.filter((name) => !timers.some(({ text }) => text.includes(`${name}=`)));
+  const rest = differing.filter((name) => !timers.some(({ edit }) => edit && TIMER_VARIABLES[edit.kind] === name));
   const values = Object.fromEntries(rest.map((name) => [name, chooseValue(nodes, name)]));
   const edits = nodes.flatMap((node) => editSettings(node, values));
   const remedy = fixSettings(facts, 'Use the same settings on all nodes.', edits, timers);
@@ -131,7 +137,12 @@ function findDifferingDisks(_hosts: unknown, facts: Facts): Occurrence[] {
       .sort()
       .join(', ')}.`;
   const timeouts = nodes.flatMap(({ sbd }) => sbd.disks.map(({ msgwaitS, watchdogS }) => `${watchdogS} ${msgwaitS}`));
-  const [[, most = []] = []] = groupsBy(nodes, describeDisks);
+  const [[, most = []] = []] = groupsBy(nodes, ({ details }) =>
+    details.disks
+      .map(({ header }) => `${header?.uuid} ${header?.watchdogS} ${header?.msgwaitS}`)
+      .sort()
+      .join(),
+  );
   const usual = nodes.find(({ name }) => most.includes(name));
   const odd = nodes.filter(({ name }) => !most.includes(name));
   if (usual !== undefined && odd.length > 0)
@@ -196,6 +207,7 @@ const NOT_CLEARED: Fault = {
   impact: 'redundancy',
   explains: ['stopped', 'node-absent', 'pacemaker-stopped', 'ha-stopped', 'sbd-inactive'],
   explanation: 'A fenced node cannot start, because SBD_STARTMODE is clean and its sbd slot still holds the message.',
+  fixSummary: 'Find out why the node was fenced. *Repair…* then clears its slot and starts the cluster services there.',
   find: (hosts) => hosts.filter(({ observation }) => !hasAgent(observation)).flatMap(findUncleared),
 };
 
@@ -203,17 +215,22 @@ const SETUP_FAULTS = onDemand(SBD, {
   'sbd-inactive': {
     impact: 'redundancy',
     explanation: 'The cluster uses sbd, but it is not running or not enabled on a node.',
+    fixSummary:
+      'Run the commands of the finding. They enable sbd with the settings of the other nodes, and restart the cluster services on that node if necessary.',
     find(hosts, facts) {
       const [example] = listSbdNodes(facts);
       if (example === undefined) return [];
       return withEvidence(hosts, describeInactive, (names) => ({
-        message: `The cluster uses sbd, but it is not both running and enabled on ${names}. A node without sbd does not reset itself.`,
+        message: `The cluster uses sbd, but it is not both running and enabled on ${names}.`,
+        detail: 'A node without sbd does not reset itself.',
         remedy: activate(hosts.filter(describeInactive), example, facts),
       }));
     },
   },
   'sbd-ignores-pacemaker': {
     explanation: 'SBD_PACEMAKER is off on a node.',
+    fixSummary:
+      'Run the commands of the finding. They turn the setting on, and restart the cluster services on one node at a time.',
     find: onSbdNodes(
       ({ details: { settings } }) =>
         !isTrue(settings['SBD_PACEMAKER'], true) && `SBD_PACEMAKER is ${settings['SBD_PACEMAKER']}.`,
@@ -230,21 +247,27 @@ const SETUP_FAULTS = onDemand(SBD, {
   'sbd-disk-unreadable': {
     impact: 'redundancy',
     explanation: 'The header of an sbd disk cannot be read.',
+    fixSummary:
+      'Restore the connection to the storage, or correct the path in `SBD_DEVICE`. Do not create a new header while other nodes use the disk.',
     find: onSbdNodes(
       (node) => listUnreadable(node).length > 0 && `"sbd dump" fails for ${listed(listUnreadable(node))}.`,
       (names) => `The header of an sbd disk cannot be read on ${names}.`,
       (nodes) => ({
-        text: 'Restore the connection to the storage, or correct the path in SBD_DEVICE. Do not create a new header while other nodes use the disk.',
+        text: 'Restore the connection to the storage, or correct the path in SBD_DEVICE.',
+        doNot: 'Do not create a new header while other nodes use the disk.',
         command: `sbd ${toOptions(nodes.slice(0, 1).flatMap(listUnreadable))} dump`,
       }),
     ),
   },
   'sbd-disks-differ': {
     explanation: 'The nodes use different sbd disks, or the disks have different timeouts.',
+    fixSummary:
+      'Name the same disks in `SBD_DEVICE` on all nodes, or write the same timeouts to all disks. The finding shows the commands.',
     find: findDifferingDisks,
   },
   'sbd-disk-count': {
     explanation: 'SBD_DEVICE names more disks than sbd supports.',
+    fixSummary: 'Keep only three disks in `SBD_DEVICE`, and in the fence device if it names them.',
     find: onSbdNodes(
       ({ details }) => details.disks.length > MAX_DISKS && `SBD_DEVICE names ${details.disks.length} disks.`,
       (names) => `sbd supports at most ${MAX_DISKS} disks, and has more on ${names}.`,
@@ -265,15 +288,19 @@ const SETUP_FAULTS = onDemand(SBD, {
   },
   'sbd-msgwait': {
     explanation: 'The msgwait of an sbd disk is less than twice its watchdog timeout.',
+    fixSummary:
+      'Write new disk headers with a longer `msgwait`. The commands of the finding stop the cluster services on all nodes for this, while the resources keep running.',
     find: (_hosts, facts) =>
       withEvidence(listWithHeaders(facts).slice(0, 1), describeShortMsgwait, () => ({
-        message:
-          'msgwait of an sbd disk is less than twice its watchdog timeout. A node may count as fenced while it still runs.',
+        message: 'msgwait of an sbd disk is less than twice its watchdog timeout.',
+        detail: 'A node may count as fenced while it still runs.',
         remedy: fixTimers(facts, 'watchdog', 'Write new headers with a longer msgwait.'),
       })),
   },
   'sbd-tie-breaker': {
     explanation: 'Diskless sbd runs on an even number of nodes, and nothing breaks a tie.',
+    fixSummary:
+      'Add a node or [a QDevice](guides/add-qdevice.md). Alternatively, stop the cluster and set `auto_tie_breaker: 1` in the `quorum` section.',
     find(_hosts, facts) {
       const node = findDiskless(facts);
       if (node === undefined) return [];
@@ -281,8 +308,8 @@ const SETUP_FAULTS = onDemand(SBD, {
       if (nodelist.length % 2 === 1 || quorum.device !== null || quorum.autoTieBreaker) return [];
       const text = `corosync.conf lists ${nodelist.length} nodes, and has neither a QDevice nor auto_tie_breaker.`;
       return {
-        message:
-          'sbd has no disk, and nothing breaks a tie. If half of the nodes fail, the watchdog resets the others too.',
+        message: 'sbd has no disk, and nothing breaks a tie.',
+        detail: 'If half of the nodes fail, the watchdog resets the others too.',
         nodes: [node.name],
         evidence: [{ node: node.name, text }],
         remedy: `Add a node, or add a QDevice in the app, which names the timeouts to raise first. Or stop the cluster, and set "auto_tie_breaker: 1"${quorum.twoNode ? ' in place of "two_node: 1"' : ''} in the quorum section.`,
@@ -291,6 +318,8 @@ const SETUP_FAULTS = onDemand(SBD, {
   },
   'sbd-qdevice-timeout': {
     explanation: 'The watchdog timeout of diskless sbd is shorter than sync_timeout of the QDevice.',
+    fixSummary:
+      'Run the commands of the finding in order. They raise the fencing timers first, and then the watchdog timeout.',
     find(_hosts, facts) {
       const node = findDiskless(facts);
       if (node === undefined) return [];
@@ -310,6 +339,8 @@ const SETUP_FAULTS = onDemand(SBD, {
     check: 'reboot',
     impact: 'redundancy',
     explanation: 'The watchdog device of sbd does not exist.',
+    fixSummary:
+      'Load the driver of the hardware watchdog, or name an existing device in `SBD_WATCHDOG_DEV`. If the server has none, load softdog with the commands of the finding.',
     find: onSbdNodes(
       ({ details: { settings, watchdog } }) =>
         watchdog === 'missing' &&
@@ -334,6 +365,7 @@ const SETUP_FAULTS = onDemand(SBD, {
   'watchdog-not-at-boot': {
     check: 'reboot',
     explanation: 'The watchdog is softdog, and nothing seems to load it at boot.',
+    fixSummary: 'Run the command of the finding, which makes `sbd.service` load the module.',
     find: onSbdNodes(
       ({ details }) =>
         details.watchdog === 'softdog-until-reboot' &&
@@ -348,6 +380,8 @@ const SETUP_FAULTS = onDemand(SBD, {
   'watchdog-softdog': {
     severity: 'info',
     explanation: 'The only watchdog of a node is softdog.',
+    fixSummary:
+      'Use a hardware watchdog, or the watchdog of the hypervisor, if there is one. softdog cannot reset a node whose kernel hangs.',
     find: onSbdNodes(
       ({ details }) => details.watchdog === 'softdog' && 'softdog is the only watchdog.',
       (names) => `The watchdog on ${names} is softdog, which cannot reset a node whose kernel hangs.`,
@@ -358,6 +392,7 @@ const SETUP_FAULTS = onDemand(SBD, {
     check: 'reboot',
     impact: 'redundancy',
     explanation: 'SBD_DELAY_START exceeds the start timeout of sbd.service.',
+    fixSummary: 'Run the commands of the finding, which raise `TimeoutStartSec` of `sbd.service`.',
     find: onSbdNodes(
       ({ sbd: { startDelayS, startTimeoutS } }) =>
         outlastsStartTimeout(startDelayS, startTimeoutS) &&
@@ -368,6 +403,8 @@ const SETUP_FAULTS = onDemand(SBD, {
   },
   'sbd-settings-differ': {
     explanation: 'The nodes have different sbd settings.',
+    fixSummary:
+      'Run the commands of the finding. They give all nodes the same settings, and restart the cluster services on one node at a time.',
     find: findDifferingSettings,
   },
 });

@@ -197,6 +197,8 @@ export function diagnose(scene: Scene, workload: Workload, seen = new Map<Worklo
   const lastOn = unclean.filter((node) => workload.lostOn?.includes(node));
   if (lastOn.length > 0) return own({ kind: 'fencing', nodes: lastOn });
   // Pacemaker starts nothing that needs fencing while any node is unclean.
-  const isBarred = placement.isComplete && placement.obstacles.every(({ detail }) => detail !== 'unclean');
+  const isBarred =
+    placement.isComplete &&
+    placement.obstacles.every(({ detail, kind }) => kind !== 'unavailable' || detail !== 'unclean');
   return own(unclean.length > 0 && !isBarred ? { kind: 'fencing', nodes: unclean } : placement);
 }

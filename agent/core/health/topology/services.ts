@@ -2,7 +2,7 @@
 import type { Assessment } from '../cluster/assess.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/workloads.ts';
-import { findCoverage, type Coverage } from '../checks/pacemaker-fencing.ts';
+import { describeGap, findCoverage, type Coverage } from '../checks/pacemaker-fencing.ts';
 import { readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 
@@ -42,8 +42,9 @@ interface Services {
 
 const NOTHING: NodeServices = { role: null, mode: null, fencing: null, resources: [], failures: [] };
 
-function describeCoverage(coverage: Coverage): NodeServices['fencing'] {
-  if (coverage.kind === 'missing') return { text: 'No fence device', detail: coverage.reason, isMissing: true };
+function describeCoverage(coverage: Coverage, node: string): NodeServices['fencing'] {
+  if (coverage.kind === 'missing')
+    return { text: 'No fence device', detail: describeGap(coverage, node), isMissing: true };
   if (coverage.kind === 'disabled')
     return { text: 'Fencing disabled', detail: 'Fencing is disabled in the cluster properties.', isMissing: true };
   if (coverage.kind !== 'covered') return null;
@@ -67,7 +68,7 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
     return {
       role: null,
       mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,
-      fencing: describeCoverage(findCoverage({ cib, status, observationOf: () => observation }, name)),
+      fencing: describeCoverage(findCoverage({ cib, status, observationOf: () => observation }, name), name),
       resources,
       failures: (status.failedActions ?? []).filter((failure) => failure.node === name),
     };
