@@ -21,7 +21,11 @@ const REPORT_PER_NODE_MS = 10;
 const RRD = 'node-status';
 /** The key of the reason why a node cannot store writes. The value is JSON, or empty once the problem is gone. */
 const STORE = 'store-problem';
-const storeProblem = z.object({ cause: z.string(), step: z.string() });
+const storeProblem = z.object({
+  cause: z.string(),
+  step: z.string(),
+  restart: z.exactOptional(z.object({ first: z.string(), command: z.string() })),
+});
 /** A node that changes the value of this key asks all others to send at once. Older agents have no such key, and do not answer. */
 const POLL = 'poll';
 /** A node that owes a message and has sent none for this time is not responding. */

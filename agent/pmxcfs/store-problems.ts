@@ -1,5 +1,5 @@
 /** Words why this node cannot store writes, for the administrator of any node. Pure. */
-import type { StoreProblem } from '../core/health/node/store-fault.ts';
+import { endingInRestart, type StoreProblem } from '../core/health/node/store-fault.ts';
 import type { DiskProblem } from './store/disk-problem.ts';
 
 /** Why the replica has stopped writing until pmxcfs restarts. */
@@ -15,8 +15,8 @@ export function describeStoreProblem(
   { directory, restart }: { readonly directory: string; readonly restart: string },
 ): StoreProblem | null {
   const disk = `the disk that holds ${directory}`;
-  const repair = `check "dmesg", fix the disk, and run "${restart}"`;
-  if (failure !== null && !failure.isFull) return { cause: failure.reason, step: repair };
+  const afterRepair = (cause: string): StoreProblem => endingInRestart(cause, 'check "dmesg", fix the disk', restart);
+  if (failure !== null && !failure.isFull) return afterRepair(failure.reason);
   if (failure !== null || found === 'full') return { cause: `${disk} is full`, step: 'free up space on that disk' };
-  return found === 'read-only' ? { cause: `${disk} is read-only`, step: repair } : null;
+  return found === 'read-only' ? afterRepair(`${disk} is read-only`) : null;
 }

@@ -1,6 +1,11 @@
 /** Finds the members of the ring that cannot store writes. The status, may-stop and the app all get that fact from here. */
 import type { EngineStatus } from '../core/engine/engine.ts';
-import type { StoreFault, StoreHealth, StoreProblem } from '../core/health/node/store-fault.ts';
+import {
+  endingInRestart,
+  type StoreFault,
+  type StoreHealth,
+  type StoreProblem,
+} from '../core/health/node/store-fault.ts';
 
 /** A pmxcfs that starts or restarts joins the group a moment after its node has joined the ring. */
 const JOINING_MS = 5_000;
@@ -33,16 +38,17 @@ export class StoreWatch {
     const members = ring.filter(({ state }) => state === 'member');
     const missing = members.filter(({ nodeId }) => replicas !== null && !replicas.includes(nodeId));
     this.#missingSince = new Map(missing.map(({ nodeId }) => [nodeId, this.#missingSince.get(nodeId) ?? nowMs]));
-    const step = `check "pvecm status" for the cause, and run "${this.#restart}"`;
+    const describe = (cause: string): StoreProblem =>
+      endingInRestart(cause, 'check "pvecm status" for the cause', this.#restart);
     const faults = members.flatMap(({ name, nodeId }): StoreFault | [] => {
       const node = { nodeId, name: name ?? `node ${nodeId}` };
       const since = this.#missingSince.get(nodeId);
       if (since === undefined && silent.includes(nodeId))
-        return { ...node, cause: 'pmxcfs is not responding', step, isFrozen: true };
+        return { ...node, ...describe('pmxcfs is not responding'), isFrozen: true };
       const problem = published.get(nodeId);
       if (problem !== undefined) return { ...node, ...problem };
       if (since === undefined || (nowMs - since < JOINING_MS && !isRefusing)) return [];
-      return { ...node, cause: 'pmxcfs is not running, or has stopped writing', step };
+      return { ...node, ...describe('pmxcfs is not running, or has stopped writing') };
     });
     return { hasQuorum, faults };
   }

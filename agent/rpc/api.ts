@@ -39,6 +39,7 @@ import type { SetAsideSummary } from '../core/health/set-aside.ts';
 import type { Finding } from '../core/health/finding.ts';
 import type { NodeFinding } from '../core/health/node/fault.ts';
 import type { HealthProblem } from '../core/health/node/reported.ts';
+import type { ReportedFinding, StoredFinding } from '../core/health/older-findings.ts';
 import type { NodeSeries, SeriesQuery } from '../core/health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
 import type { SetAsideApi } from '../changes/set-aside/review.ts';
@@ -134,7 +135,7 @@ export interface NodeReport {
    */
   readonly trouble?: HealthProblem | null;
   /** The findings of which `trouble` is the summary. Missing from older agents and on hosts without an agent. */
-  readonly findings?: readonly NodeFinding[];
+  readonly findings?: readonly ReportedFinding[];
   /** A sentence about the open change of the cluster, of any kind, or null. Missing from older agents and on hosts without an agent. */
   readonly underWay?: string | null;
   /** The open apply of corosync.conf, or null. */
@@ -348,7 +349,7 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   /** The log of tasks, the newest first. */
   tasks(query: TaskQuery): Promise<readonly Task[]>;
   /** Stores the findings of the app's check-up for `pvecm status`. Resolves to false when /etc/pve has not taken them. */
-  keepCheckup(findings: readonly Finding[]): Promise<boolean>;
+  keepCheckup(findings: readonly StoredFinding[]): Promise<boolean>;
   /** Cancels an operation at its next safe point. */
   cancel(operation: string): void;
 }

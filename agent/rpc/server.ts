@@ -55,6 +55,7 @@ import { thisNode } from '../node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import { throwIfCancelled, type Watcher } from '../core/procedure.ts';
 import { checkGate, checkLocalFileSystem } from '../changes/check-gate.ts';
+import { readStoredFinding } from '../core/health/older-findings.ts';
 import { keepCheckup } from '../inspect/full-check/last-checkup.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
@@ -360,7 +361,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     ...setAsideCalls(node),
     ...rollingCalls(node),
     markStandby: (request) => markStandby(node, request),
-    keepCheckup: (findings) => keepCheckup(node, findings),
+    keepCheckup: (findings) => keepCheckup(node, findings.map(readStoredFinding)),
     tasks: async (query) => node.tasks.search(query),
     cancel: (operation) => operations.get(operation)?.abort(),
   };

@@ -43,6 +43,7 @@ import type { Keychain } from './ssh/remembered-secrets.ts';
 import { AdoptedHistory } from './task-log/adopted-history.ts';
 import { CommandLog } from './task-log/command-log.ts';
 import { OwnTasks } from './task-log/own-tasks.ts';
+import { toStoredFinding } from '../../agent/core/health/older-findings.ts';
 import packageFile from '../../package.json' with { type: 'json' };
 
 interface HostAppOptions {
@@ -123,7 +124,7 @@ export class HostApp {
       keep: async (id, findings) => {
         if (this.#fleet.refusal(id) !== null) return;
         const host = this.#fleet.reachableMembers(id).find(({ client }) => client?.can('keepCheckup'));
-        await host?.client?.keepCheckup(findings).catch(() => false);
+        await host?.client?.keepCheckup(findings.map(toStoredFinding)).catch(() => false);
       },
     });
     this.#applyChecks = new ApplyChecks({

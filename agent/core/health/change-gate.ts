@@ -66,5 +66,5 @@ function describeSplitBrain(partitions: GatedCluster['quoratePartitions'], stage
 }
 
 /** The bundled engine runs inside pmxcfs, so a frozen pmxcfs is a fault of the engine there. */
-export const isFileSystemHang = ({ id, message }: Pick<Finding, 'id' | 'message'>): boolean =>
-  id === 'tree-hangs' || (id === 'silent' && message.includes('pmxcfs'));
+export const isFileSystemHang = ({ id, silentProgram }: Pick<Finding, 'id' | 'silentProgram'>): boolean =>
+  id === 'tree-hangs' || silentProgram === 'pmxcfs';

@@ -78,7 +78,8 @@ export type Impact = Harm | 'unknown' | 'off' | 'advice';
  * `repair`: the planner of Repair has steps. `steps`: Repair runs the steps of the remedy. `commands`: the administrator runs them.
  * `diagnosis`: Repair looks for the cause, and prints commands. `remedy`: its text says what to do.
  */
-export type Fix = 'repair' | 'steps' | 'commands' | 'diagnosis' | 'remedy';
+export const FIXES = ['repair', 'steps', 'commands', 'diagnosis', 'remedy'] as const;
+export type Fix = (typeof FIXES)[number];
 
 /** The end of a Corosync link on one node. */
 export interface Port {
@@ -91,7 +92,8 @@ export interface Port {
  * `frozen`: HA does not recover it. `not-promoted`: it runs, but no instance has the promoted role. `failing`: it has failed, and a
  * node may still run it. `unprotected`: it runs, but would not be recovered after a node failure.
  */
-export type Fate = 'twice' | 'down' | 'awaits-fencing' | 'frozen' | 'not-promoted' | 'failing' | 'unprotected';
+export const FATES = ['twice', 'down', 'awaits-fencing', 'frozen', 'not-promoted', 'failing', 'unprotected'] as const;
+export type Fate = (typeof FATES)[number];
 
 export interface WorkloadFate {
   /** The id of a resource, or of a guest as HA writes it: `vm:100`. */
@@ -137,6 +139,8 @@ export interface Finding {
   /** Each workload that it affects. */
   readonly workloads?: readonly WorkloadFate[];
   readonly quote?: Quote;
+  /** The program that runs but does not respond. */
+  readonly silentProgram?: 'pmxcfs' | 'Corosync';
   /** The findings that this one has caused. They are not listed by themselves. */
   readonly effects?: readonly Finding[];
   /** These come from its entry in faults/catalogue.ts. Findings that are not about the health of a cluster have none. */

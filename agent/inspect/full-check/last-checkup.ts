@@ -4,7 +4,8 @@
  */
 import * as z from 'zod/mini';
 import type { EngineStatus } from '../../core/engine/engine.ts';
-import { finding, remedyText, SEVERITIES, type Finding } from '../../core/health/finding.ts';
+import { FATES, FIXES, SEVERITIES, type Finding } from '../../core/health/finding.ts';
+import { readStoredFinding, toStoredFinding } from '../../core/health/older-findings.ts';
 import type { Node } from '../../node/node.ts';
 import { lastTask, taskFolder } from '../../os/task-files.ts';
 import { makeFolder, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
@@ -20,6 +21,9 @@ const DAY_MS = 86_400_000;
 /** Raised when an older agent would misread the file. */
 export const CHECKUP_FORMAT = 1;
 
+const text = z.exactOptional(z.string());
+const names = z.array(z.string());
+
 const stored = z.object({
   format: z.literal(CHECKUP_FORMAT),
   atMs: z.number(),
@@ -30,8 +34,20 @@ const stored = z.object({
       id: z.string(),
       severity: z.enum(SEVERITIES),
       message: z.string(),
-      nodes: z.array(z.string()),
+      nodes: names,
       remedy: z.nullable(z.object({ text: z.string() })),
+      // Releases up to 0.4.0 neither write nor read the other fields.
+      lead: text,
+      detail: text,
+      cause: text,
+      fault: text,
+      fix: z.exactOptional(z.enum(FIXES)),
+      resets: z.exactOptional(names),
+      workloads: z.exactOptional(
+        z.array(z.object({ id: z.string(), fate: z.enum(FATES), nodes: z.exactOptional(names) })),
+      ),
+      quote: z.exactOptional(z.object({ node: z.string(), tool: z.string(), text: z.string() })),
+      advice: z.exactOptional(z.object({ text: z.string(), doNot: text, byHand: text })),
     }),
   ),
 });
@@ -53,9 +69,7 @@ export async function keepCheckup({ clock, engine, tree }: Node, findings: reado
   const status = engine.status();
   if (status === null) return false;
   const write = async (): Promise<boolean> => {
-    const faults = findings
-      .filter(({ severity }) => severity !== 'info')
-      .map((found) => ({ ...found, remedy: found.remedy && { text: remedyText(found.remedy) } }));
+    const faults = findings.filter(({ severity }) => severity !== 'info').map(toStoredFinding);
     const kept = stored.parse({ format: CHECKUP_FORMAT, atMs: clock.now(), ring: ringOf(status), findings: faults });
     await makeFolder(tree, FOLDER);
     await tree.write(FILE, toBase64(`${JSON.stringify(kept)}\n`));
@@ -79,7 +93,7 @@ export async function lastCheckup({ clock, tree }: Node, status: EngineStatus): 
     return {
       atMs,
       isOld: ring !== ringOf(status) || (task?.endedMs ?? task?.startedMs ?? 0) > atMs || ageMs > DAY_MS,
-      findings: findings.map(({ id, message, severity, ...details }) => finding(id, severity, message, details)),
+      findings: findings.map(readStoredFinding),
     };
   };
   return withinOr(

@@ -142,6 +142,11 @@ const nodeFinding = z.object({
   id: name,
   severity: z.enum(SEVERITIES),
   message: sentence,
+  // Agents up to 0.4.0 send neither these nor `silentProgram`.
+  lead: sentence.exactOptional(),
+  detail: sentence.exactOptional(),
+  clauses: z.object({ cause: sentence, step: sentence }).exactOptional(),
+  silentProgram: z.enum(['pmxcfs', 'Corosync']).exactOptional(),
   summary: sentence,
   nodes: z.array(name).max(MAX_NODES),
   evidence: z.array(z.object({ node: name, text: sentence })).max(100),

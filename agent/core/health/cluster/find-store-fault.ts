@@ -6,23 +6,14 @@ import type { Reporter } from './identify.ts';
 
 type Member = Pick<StoreFault, 'name' | 'nodeId'>;
 
-/** Older agents report a failed disk only in the reason why they are read-only. */
-const STOPPED_WRITING = /^This node has stopped writing: (.*)\. (Writing resumes|Fix the disk)/;
-
 function findOwnFault(node: Member, observation: Observation | null): StoreFault | undefined {
   const { fileSystem = null, findings = [] } = valueOf(observation?.agent) ?? {};
   const reported = fileSystem?.stores?.faults.find(({ nodeId }) => nodeId === node.nodeId);
   if (reported !== undefined) return reported;
   const [outage] = findings;
-  if (outage?.part === 'files') {
-    const step = outage.remedy?.text.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '') ?? '';
-    const cause = step === '' ? outage.summary : outage.summary.slice(0, -`: ${step}`.length);
-    return { ...node, cause, step, ...(outage.id === 'silent' && { isFrozen: true }) };
-  }
-  const reason = fileSystem?.writability.kind === 'read-only' ? fileSystem.writability.reason : '';
-  const [, cause, way] = STOPPED_WRITING.exec(reason) ?? [];
-  const step = way === 'Fix the disk' ? 'fix the disk, and restart pmxcfs' : 'free up space on that disk';
-  return cause === undefined ? undefined : { ...node, cause, step };
+  if (outage?.part === 'files')
+    return { ...node, ...outage.clauses, ...(outage.id === 'silent' && { isFrozen: true }) };
+  return fileSystem?.ownProblem && { ...node, ...fileSystem.ownProblem };
 }
 
 /** The shell sees the mount also where the agent does not report. */

@@ -1,5 +1,6 @@
 /** The one state of a node, and its words on every screen. Pure. */
-import { asSentence, type NodeFinding } from '../node/fault.ts';
+import { toSentence } from '../../typography.ts';
+import type { NodeFinding } from '../node/fault.ts';
 import { hasAgent, isProxmox } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { STRAY_STATES, type Reporter, type StrayRole } from './identify.ts';
@@ -95,7 +96,7 @@ function explainAbsence(node: AssessedNode, scene: Scene<Reporter>): Absence {
   if (!primary.status.quorum.quorate && !(isSilent && primary.status.state.kind !== 'down'))
     return { state: 'unknown', why: why ?? 'No connected node can tell whether it is online.' };
   const state = entry?.contact !== 'connected' && isFenced(node, scene) ? 'fenced' : 'offline';
-  return { state, why: why ?? (left === undefined ? 'The other nodes cannot reach it.' : asSentence(left.reason)) };
+  return { state, why: why ?? (left === undefined ? 'The other nodes cannot reach it.' : toSentence(left.reason)) };
 }
 
 function explainFromNode(node: AssessedNode, { observation, status: { port, state } }: Reporter): Absence {
@@ -107,7 +108,7 @@ function explainFromNode(node: AssessedNode, { observation, status: { port, stat
         observation.engine.state === 'unreadable' ||
         state.silentSinceMs !== undefined ||
         node.faults[0]?.id === 'silent';
-      return { state: isSilent ? 'offline' : 'stopped', why: told ?? asSentence(state.reason) };
+      return { state: isSilent ? 'offline' : 'stopped', why: told ?? toSentence(state.reason) };
     }
     case 'outdated':
       return { state: 'offline', why: told ?? 'It is waiting for the new corosync.conf.' };
@@ -119,9 +120,7 @@ function explainFromNode(node: AssessedNode, { observation, status: { port, stat
   }
 }
 
-/** Agents of release 4ab355c8 send the sentence without its id. */
-export const hearsNobody = ({ id, summary }: NodeFinding): boolean =>
-  id === 'no-answer' || summary.startsWith('no answer comes from ');
+export const hearsNobody = ({ id }: NodeFinding): boolean => id === 'no-answer';
 
 /** Trouble with its /etc/pve or its machine explains no absence. A node that is cut off takes the others for dead, which they are not. */
 function findOwnCause({ faults: [first] }: AssessedNode): NodeFinding | undefined {

@@ -99,11 +99,13 @@ function findEntry(reported: string): Fault | undefined {
   return { ...OF_NODE, id, check, explanation: '', ...(fix && { fix }) };
 }
 
-const PARTS: Readonly<Record<NodeFinding['part'], readonly [check: CheckId | null, lead: (name: string) => string]>> = {
-  engine: ['quorum', (name) => `The cluster engine is down on ${name}. `],
-  ring: ['quorum', (name) => `${name} is not in a quorate partition. `],
-  files: ['configuration', (name) => `/etc/pve is not working on ${name}. `],
-  machine: [null, () => ''],
+const PARTS: Readonly<
+  Record<NodeFinding['part'], readonly [check: CheckId | null, lead: (name: string) => string | null]>
+> = {
+  engine: ['quorum', (name) => `The cluster engine is down on ${name}.`],
+  ring: ['quorum', (name) => `${name} is not in a quorate partition.`],
+  files: ['configuration', (name) => `/etc/pve is not working on ${name}.`],
+  machine: [null, () => null],
 };
 
 export const toRemedy = ({ steps, ...fix }: LocalFix, node: string): Remedy => ({
@@ -113,15 +115,16 @@ export const toRemedy = ({ steps, ...fix }: LocalFix, node: string): Remedy => (
 
 /** Words the findings of a node for a reader who is elsewhere. */
 export const ownFindings = ({ findings, name }: Pick<HostFacts, 'findings' | 'name'>): Finding[] =>
-  findings.flatMap(({ localFix, part, sinceMs: _, ...found }) => {
+  findings.flatMap(({ clauses: _, localFix, part, sinceMs: __, ...found }) => {
     const [check, describe] = PARTS[part];
-    const lead = found.id === STORE_FAILED ? `${name} cannot store changes to /etc/pve. ` : describe(name);
+    const lead = found.id === STORE_FAILED ? `${name} cannot store changes to /etc/pve.` : describe(name);
     // A newer agent may report a fault that this release does not know.
     const known = findEntry(found.id) ?? findEntry('trouble');
     if (known === undefined) return [];
     const remedy = localFix === undefined ? found.remedy : toRemedy(localFix, name);
+    const sentences = lead !== null && { lead, detail: found.message, message: `${lead} ${found.message}` };
     return annotate(
-      { ...found, message: lead + found.message, nodes: [name], remedy, isFromNode: true },
+      { ...found, ...sentences, nodes: [name], remedy, isFromNode: true },
       { ...known, check: check ?? known.check },
     );
   });

@@ -1,7 +1,7 @@
 /** Faults of hosts on which a cluster service is not running, or cannot start. */
 import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { describeStoreFaults, adviseOnStoreFaults, readStoreFix } from '../node/store-fault.ts';
+import { describeStoreFaults, adviseOnStoreFaults, storeFixOf } from '../node/store-fault.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
@@ -220,7 +220,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         // A node that reports the fault itself has a finding of its own.
         .filter(({ nodeId }) => !hosts.some((host) => host.nodeId === nodeId && host.findings[0]?.part === 'files'))
         .map((fault) => {
-          const fix = readStoreFix(fault);
+          const fix = storeFixOf(fault);
           const remedy = fix === undefined ? adviseOnStoreFaults([fault]) : toRemedy(fix, fault.name);
           return { message: describeStoreFaults([fault]), nodes: [fault.name], remedy };
         }),

@@ -1,4 +1,5 @@
 /** Words the findings of a node. Their summary is one clause, which the log and `pvecm status` print. */
+import { toSentence } from '../../typography.ts';
 import { finding, type Details, type Finding, type Severity, type Remedy, type FixStep } from '../finding.ts';
 
 /** A remedy whose steps all run on the node that reports it. */
@@ -11,6 +12,8 @@ export interface NodeFinding extends Finding {
   readonly localFix?: LocalFix;
   /** The cause and, after a colon, the step that helps. */
   readonly summary: string;
+  /** The two parts of the summary. `step` is '' when nothing helps. */
+  readonly clauses: { readonly cause: string; readonly step: string };
   /**
    * `engine`: it does not run, or does not answer. `ring`: it runs, and does not meet a majority. `files`: only /etc/pve is not
    * served. `machine`: the node takes part, but its name, an address or a disk is not as it needs them.
@@ -18,12 +21,6 @@ export interface NodeFinding extends Finding {
   readonly part: 'engine' | 'ring' | 'files' | 'machine';
   /** Milliseconds since 1970, by the node's clock; null when unknown. */
   readonly sinceMs: number | null;
-}
-
-/** The name of a program, a file or a node keeps its small first letter. */
-export function asSentence(clause: string): string {
-  const begun = clause.replace(/^(?!pmxcfs)[a-z](?=[a-z]*[ ,])/, (letter) => letter.toUpperCase());
-  return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
 
 /** `cause` and `step` are clauses without a full stop. */
@@ -35,10 +32,11 @@ export function fault(
   { localFix, ...details }: Pick<Details, 'evidence'> & Pick<NodeFinding, 'localFix'> = {},
 ): NodeFinding {
   const severity: Severity = part === 'machine' ? 'warning' : 'error';
-  const remedy = step === null ? null : asSentence(step);
+  const remedy = step === null ? null : toSentence(step);
   return {
-    ...finding(id, severity, asSentence(cause), { ...details, remedy }),
+    ...finding(id, severity, toSentence(cause), { ...details, remedy }),
     summary: step === null ? cause : `${cause}: ${step}`,
+    clauses: { cause, step: step ?? '' },
     part,
     sinceMs: null,
     ...(localFix && { localFix }),

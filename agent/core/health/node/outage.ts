@@ -119,8 +119,10 @@ async function corosyncOutage(
     return fault('engine', 'stopped', 'Corosync is stopped', `start it with "${facts.command('start', 'engine')}"`);
   const why = await ask.whyNotStart();
   if (why !== null) {
-    const summary = `Corosync does not start: ${why.summary}`;
-    return { ...why, part: 'engine', message: `Corosync does not start. ${why.message}`, summary };
+    const lead = 'Corosync does not start.';
+    const sentences = { lead, detail: why.message, message: `${lead} ${why.message}` };
+    const clauses = { ...why.clauses, cause: `Corosync does not start: ${why.clauses.cause}` };
+    return { ...why, ...sentences, part: 'engine', summary: `Corosync does not start: ${why.summary}`, clauses };
   }
   if (isStarting) return starting('engine', 'Corosync is starting or stopping');
   return fault('engine', 'failed', service?.reason ? `Corosync ${service.reason}` : state.reason);
@@ -154,7 +156,8 @@ function silenceOf(
   };
   // No signal ends a process that waits for a disk.
   const localFix = state === 'waits' ? undefined : state === 'paused' ? resume : replace;
-  return { ...fault(part, 'silent', cause, step, localFix && { localFix }), sinceMs: silence?.sinceMs ?? null };
+  const found = fault(part, 'silent', cause, step, localFix && { localFix });
+  return { ...found, silentProgram: name, sinceMs: silence?.sinceMs ?? null };
 }
 
 function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramFacts, ask: Questions): NodeFinding {

@@ -7,6 +7,8 @@ export interface StoreProblem {
   readonly cause: string;
   /** What helps, on the node that has the problem. */
   readonly step: string;
+  /** The parts of a step that ends with a restart of pmxcfs: what to do first, and the command. */
+  readonly restart?: { readonly first: string; readonly command: string };
 }
 
 export interface StoreFault extends StoreProblem {
@@ -25,15 +27,21 @@ export interface StoreHealth {
 
 export const STORE_FAILED = 'store-failed';
 
-/** The nodes of every release publish their advice as one clause, whose last part may be a restart of pmxcfs. */
-export function readStoreFix({ step }: Pick<StoreProblem, 'step'>): LocalFix | undefined {
-  const [, first, command] = /^(.*), and run "([^"]+)"$/.exec(step) ?? [];
-  if (command === undefined) return undefined;
-  return { text: `Before the restart, ${first}.`, steps: [{ title: 'Restart pmxcfs', command }], isManual: true };
-}
+export const endingInRestart = (cause: string, first: string, command: string): StoreProblem => ({
+  cause,
+  step: `${first}, and run "${command}"`,
+  restart: { first, command },
+});
+
+export const storeFixOf = ({ restart }: StoreProblem): LocalFix | undefined =>
+  restart && {
+    text: `Before the restart, ${restart.first}.`,
+    steps: [{ title: 'Restart pmxcfs', command: restart.command }],
+    isManual: true,
+  };
 
 export function storeFinding(problem: StoreProblem): NodeFinding {
-  const localFix = readStoreFix(problem);
+  const localFix = storeFixOf(problem);
   return fault('files', STORE_FAILED, problem.cause, problem.step, localFix && { localFix });
 }
 

@@ -1,6 +1,6 @@
 /** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
 import { nameConfVersion } from '../../conf/version-words.ts';
-import { findingsIn, type ReportedState } from '../node/reported.ts';
+import { fileSystemIn, findingsIn, type ReportedState } from '../older-findings.ts';
 import type { InterfaceAddress, MachineLoad } from '../../tool-output/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Hold } from './hold.ts';
@@ -41,7 +41,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
   const agent = {
     findings: engine === null ? [] : findingsIn({ ...report, engine }),
     diskVersion: report.localConfigVersion,
-    fileSystem: report.fileSystem,
+    fileSystem: fileSystemIn(report.fileSystem),
     underWay: report.underWay ?? trial,
     ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),
     guestCounts: report.guests ?? null,

@@ -7,7 +7,7 @@ import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { SetAsideSummary } from '../set-aside.ts';
 import type { NodeFinding } from '../node/fault.ts';
-import type { StoreHealth } from '../node/store-fault.ts';
+import type { StoreHealth, StoreProblem } from '../node/store-fault.ts';
 import type { InterfaceAddress, LoadCounters, MachineLoad } from '../../tool-output/machine-questions.ts';
 import type { ProxmoxHa } from '../../tool-output/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../../tool-output/read-cmap.ts';
@@ -161,6 +161,8 @@ export interface AgentFacts {
     readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
     /** Missing in reports of older agents. */
     readonly stores?: StoreHealth;
+    /** Why this node has stopped writing, where `stores` does not tell. */
+    readonly ownProblem?: StoreProblem;
     readonly emptied?: EmptiedTree;
   } | null;
   /** A sentence about the open change of the cluster. */

@@ -1,0 +1,161 @@
+/**
+ * Turns what other releases send and store into typed findings. Up to 0.4.0 they gave only sentences, so this is the one file that
+ * takes sentences of ours apart. Every finding from a report or from a stored health check passes it. Pure.
+ */
+import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
+import { remedyText, type Finding, type Remedy } from './finding.ts';
+import type { ServiceFacts } from './node/facts.ts';
+import { fault, type NodeFinding } from './node/fault.ts';
+import type { HealthProblem } from './node/reported.ts';
+import { endingInRestart, type StoreHealth, type StoreProblem } from './node/store-fault.ts';
+import type { EngineState } from './observation/engine-status.ts';
+import type { AgentFacts } from './observation/observation.ts';
+
+type Sentences = Pick<Finding, 'detail' | 'lead'>;
+
+function splitMessage(message: string): Sentences {
+  const [, lead = message, detail] = /^(.+?[.!?]) (.+)$/s.exec(message) ?? [];
+  return { lead, ...(detail !== undefined && { detail }) };
+}
+
+/** A finding in the report of any release. */
+export type ReportedFinding = Omit<NodeFinding, 'clauses' | 'lead'> & Partial<Pick<NodeFinding, 'clauses' | 'lead'>>;
+
+const NAMES_PMXCFS = /^(?:the program )?pmxcfs (?:is|does|runs) /i;
+
+/** The summary of a release is the cause and, after a colon, the remedy as a clause. */
+function splitSummary({ remedy, summary }: ReportedFinding): StoreProblem {
+  const step = lowerFirst(withoutFullStop(remedy?.text ?? ''));
+  const hasStep = step !== '' && summary.toLowerCase().endsWith(`: ${step.toLowerCase()}`);
+  return hasStep ? { cause: summary.slice(0, -step.length - 2), step } : { cause: summary, step: '' };
+}
+
+function readNodeFinding(found: ReportedFinding): NodeFinding {
+  const { clauses = splitSummary(found), id, lead, message } = found;
+  if (lead !== undefined) return { ...found, lead, clauses };
+  const isOfPmxcfs = id === 'silent' && NAMES_PMXCFS.test(message);
+  return { ...found, ...splitMessage(message), clauses, ...(isOfPmxcfs && { silentProgram: 'pmxcfs' }) };
+}
+
+/** Release 4ab355c8 sends one sentence without an id. The app acts on two of its faults. */
+function readTrouble({ part, reason, sinceMs }: HealthProblem): NodeFinding {
+  const isSilent = /^(?:the program pmxcfs|Corosync) does not answer; /.test(reason);
+  const id = reason.startsWith('no answer comes from ') ? 'no-answer' : isSilent ? 'silent' : 'trouble';
+  const { clauses: _, lead: __, ...sent } = fault(part, id, reason);
+  return readNodeFinding({ ...sent, sinceMs });
+}
+
+export interface ReportedState {
+  readonly engine: { readonly state: EngineState };
+  readonly fileSystem: object | null;
+  readonly services: readonly (ServiceFacts & { readonly name: string })[];
+  readonly trouble?: HealthProblem | null;
+  readonly findings?: readonly ReportedFinding[];
+}
+
+/** The findings in a report of any release, the outage first. */
+export function findingsIn({ engine, fileSystem, findings, services, trouble }: ReportedState): readonly NodeFinding[] {
+  const told = findings?.map(readNodeFinding) ?? (trouble ? [readTrouble(trouble)] : []);
+  if (told.some(({ part }) => part === 'engine' || part === 'files')) return told;
+  // The first release, and a host without an agent, report no trouble: it follows from the rest of their report.
+  if (engine.state.kind === 'down') return [fault('engine', 'failed', engine.state.reason), ...told];
+  const pmxcfs = services.find(({ name }) => name === 'pmxcfs');
+  if (trouble !== undefined || fileSystem !== null || pmxcfs === undefined) return told;
+  if (pmxcfs.state !== 'running') return [fault('files', 'failed', pmxcfs.reason ?? 'pmxcfs is not running')];
+  return [{ ...fault('files', 'silent', 'pmxcfs is running but not responding'), silentProgram: 'pmxcfs' }];
+}
+
+/** The last part of the step that an older node publishes may be a restart of pmxcfs. */
+function readStoreProblem<Problem extends StoreProblem>(problem: Problem): Problem {
+  const [, first, command] =
+    problem.restart === undefined ? (/^(.*), and run "([^"]+)"$/.exec(problem.step) ?? []) : [];
+  return first === undefined || command === undefined
+    ? problem
+    : { ...problem, ...endingInRestart(problem.cause, first, command) };
+}
+
+/** Agents without `stores` name a failed disk only in the reason why they are read-only. */
+function readStoppedWriting(reason: string): StoreProblem | undefined {
+  const [, cause, way] = /^This node has stopped writing: (.*)\. (Writing resumes|Fix the disk)/.exec(reason) ?? [];
+  const step = way === 'Fix the disk' ? 'fix the disk, and restart pmxcfs' : 'free up space on that disk';
+  return cause === undefined ? undefined : { cause, step };
+}
+
+const readStores = (stores: StoreHealth): StoreHealth => ({ ...stores, faults: stores.faults.map(readStoreProblem) });
+
+/** The state of /etc/pve in a report of any release. */
+export function fileSystemIn(told: AgentFacts['fileSystem']): AgentFacts['fileSystem'] {
+  if (told === null) return null;
+  const { stores, writability } = told;
+  const ownProblem = writability.kind === 'read-only' ? readStoppedWriting(writability.reason) : undefined;
+  return { ...told, ...(stores && { stores: readStores(stores) }), ...(ownProblem && { ownProblem }) };
+}
+
+type Advice = Pick<Remedy, 'byHand' | 'doNot' | 'text'>;
+type TypedField = 'cause' | 'detail' | 'fault' | 'fix' | 'lead' | 'quote' | 'resets' | 'workloads';
+
+/** A finding of a health check, as every release stores it in /etc/pve and sends it to an agent for that. */
+export interface StoredFinding
+  extends Pick<Finding, 'id' | 'message' | 'nodes' | 'remedy' | 'severity'>, Partial<Pick<Finding, TypedField>> {
+  /** The parts of the remedy. Its own text has all of them, because older releases read nothing else. */
+  readonly advice?: Advice;
+}
+
+/** The sentences with which the releases pointed to a button. */
+const REPAIR = 'Choose "Repair…" in the app.';
+const DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
+
+function splitRemedy(whole: string): Pick<Finding, 'fix' | 'remedy'> {
+  const [before = '', byHand] = whole.split(`${REPAIR} By hand: `);
+  const text = before
+    .split(new RegExp(` ?(?:${REPAIR}|${DIAGNOSIS})`))
+    .join('')
+    .trim();
+  const fix = whole.includes(REPAIR) ? 'repair' : whole.includes(DIAGNOSIS) ? 'diagnosis' : undefined;
+  return { remedy: { text, ...(byHand !== undefined && { byHand: capitalize(byHand) }) }, ...(fix && { fix }) };
+}
+
+export function readStoredFinding({ advice, lead, remedy, ...found }: StoredFinding): Finding {
+  const whole = remedy && remedyText(remedy);
+  return {
+    ...found,
+    ...(lead === undefined ? splitMessage(found.message) : { lead }),
+    evidence: [],
+    ...(advice !== undefined || whole === null ? { remedy: advice ?? null } : splitRemedy(whole)),
+  };
+}
+
+export function toStoredFinding(found: Finding): StoredFinding {
+  const { cause, detail, fault: entry, fix, id, lead, message, nodes, quote, remedy, resets, severity } = found;
+  const { byHand, doNot, ...next } = remedy ?? { text: '' };
+  return {
+    id,
+    severity,
+    message,
+    nodes,
+    remedy: remedy && { text: wholeAdvice(found) },
+    lead,
+    ...(detail && { detail }),
+    ...(cause && { cause }),
+    ...(entry && { fault: entry }),
+    // The steps become text, so a fix that consists of them is not kept.
+    ...((fix === 'repair' || fix === 'diagnosis') && { fix }),
+    ...(resets && { resets }),
+    ...(found.workloads && { workloads: found.workloads }),
+    ...(quote && { quote }),
+    ...(remedy && { advice: { text: remedyText(next), ...(byHand && { byHand }), ...(doNot && { doNot }) } }),
+  };
+}
+
+/** The remedy in one text, as the releases wrote it, without its steps. */
+export function releasedRemedyText({ fix, remedy }: Pick<Finding, 'fix' | 'remedy'>): string {
+  const { byHand, doNot, text } = remedy ?? { text: '' };
+  const button = fix === 'repair' ? REPAIR : fix === 'diagnosis' ? DIAGNOSIS : undefined;
+  const manual = byHand && fix === 'repair' ? `By hand: ${lowerFirst(byHand)}` : byHand;
+  return [doNot, text, button, manual].flatMap((part) => part || []).join(' ');
+}
+
+function wholeAdvice(found: Finding): string {
+  const { byHand: _, doNot: __, ...rest } = found.remedy ?? {};
+  return remedyText({ ...rest, text: releasedRemedyText(found) });
+}
