@@ -1,4 +1,5 @@
 /** The alert rules for Prometheus. test/node/metrics/alert-cases.ts makes each of them fire. Pure. */
+import { SEE_STATUS } from '../core/conf/repair-advice.ts';
 
 interface Alert {
   readonly name: string;
@@ -30,7 +31,7 @@ export const ALERTS: readonly Alert[] = [
     after: '15s',
     expression: 'ha_cluster_corosync_quorate == 0 unless ringmaster_engine_up == 0',
     summary: `${NODE} has no quorum.`,
-    remedy: 'Bring the missing nodes back. "pvecm status" lists them.',
+    remedy: `The missing nodes must return. ${SEE_STATUS}`,
   },
   {
     name: 'RingmasterEngineDown',
@@ -55,7 +56,7 @@ export const ALERTS: readonly Alert[] = [
     after: '2m',
     expression: 'ringmaster_member_up == 0 and ignoring (member) ha_cluster_corosync_quorate == 1',
     summary: `{{ $labels.member }} is offline, as seen from ${NODE}.`,
-    remedy: 'Start the node, or remove it from the cluster.',
+    remedy: `The node must return or be removed from the cluster. ${SEE_STATUS}`,
   },
   {
     name: 'RingmasterNoVoteToSpare',

@@ -30,6 +30,7 @@ import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { nodeNamed } from '../../core/conf/named-node.ts';
 import type { Stage } from '../../core/rollout/record.ts';
 import { checkNodeAddress } from '../../core/conf/valid-names.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { quote } from '../../core/shell-word.ts';
 import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
@@ -160,7 +161,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   if (away.length > 0 && kind !== 'remove-link') {
     return (
       `${joinMemberNames(away)} is offline: its new address cannot be verified, and it would not find the ` +
-      'others when it is back online. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
+      `others when it is back online. It must be online or removed first. ${SEE_STATUS} If its address has already changed, choose "Repair…" in the app.`
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'

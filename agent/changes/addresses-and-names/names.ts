@@ -8,6 +8,7 @@ import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { pauseMs } from '../move-engine/express.ts';
 import { checkClusterName } from '../../core/conf/valid-names.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { quote, quoteAll } from '../../core/shell-word.ts';
 import { NODE_LISTS } from './node-lists.ts';
 import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
@@ -82,7 +83,7 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${joinMemberNames(away)} is offline and could not rejoin with the old cluster name. Start it first, or remove it from the cluster.`,
+      `${joinMemberNames(away)} is offline and could not rejoin with the old cluster name. It must be online or removed first. ${SEE_STATUS}`,
     );
   }
   const seconds = Math.round(pauseMs(status.engine, status.members.length) / 1000);

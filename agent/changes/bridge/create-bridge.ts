@@ -6,6 +6,7 @@ import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { restartRisk } from '../../core/conf/watchdogs/quorum-risk.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { Procedure, type Watcher } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
@@ -76,7 +77,7 @@ export async function planBridge(self: Node, layout: NodeLayout, request: Bridge
   const refusal =
     surveys.find((one) => one.refusal !== null)?.refusal ??
     (readOnly === null ? await changeUnderWay(self.tree) : `The cluster cannot be changed: ${readOnly}.`) ??
-    (risky.length > 0 && absent.length > 0 ? `${risk} Bring ${absent.join(', ')} back first.` : null);
+    (risky.length > 0 && absent.length > 0 ? `${risk} ${absent.join(', ')} must be online first. ${SEE_STATUS}` : null);
   const planned = nodes.flatMap(({ card, node, state }) =>
     state === 'possible' && card !== null ? [[node, card] as const] : [],
   );

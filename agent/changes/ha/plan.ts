@@ -6,6 +6,7 @@ import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { isOn } from '../../core/guests/conf/properties.ts';
 import type { Storage } from '../../core/guests/conf/storage-conf.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
 import { fencingKind, guestOf, type Configuration } from '../../core/pacemaker/configuration.ts';
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
@@ -194,7 +195,8 @@ function checkNodes({ nodes, status, unreached }: HaKnown): Check {
   const away = status.members
     .filter(({ state }) => state !== 'member')
     .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
-  if (away.length > 0) return fail('nodes', title, `${away.join(', ')} is offline. Start it, or remove it first.`);
+  if (away.length > 0)
+    return fail('nodes', title, `${away.join(', ')} is offline. It must be online or removed first. ${SEE_STATUS}`);
   const [first] = unreached;
   if (first !== undefined) return fail('nodes', title, first.why);
   const missing = nodes.filter(({ hasPacemaker }) => !hasPacemaker);

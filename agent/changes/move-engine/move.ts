@@ -5,6 +5,7 @@
 import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { raiseConfigVersion } from '../../core/conf/index.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { quote } from '../../core/shell-word.ts';
 import { agentVersion } from '../../os/program.ts';
@@ -63,7 +64,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${named(away)} is offline and would be left behind with the old cluster engine. Start the node, or remove it from the cluster first.`,
+      `${named(away)} is offline and would be left behind with the old cluster engine. It must be online or removed first. ${SEE_STATUS}`,
     );
   }
   const strange = status.members.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agent);

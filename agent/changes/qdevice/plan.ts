@@ -3,6 +3,7 @@ import { dialectOfEngine } from '../../core/conf/engines.ts';
 import { forecastVotes } from '../../core/conf/voting.ts';
 import { counted } from '../../core/counted.ts';
 import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../core/conf/index.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 
@@ -34,7 +35,7 @@ export function withQDevice(
   const away = status.members.filter(({ state }) => state === 'absent');
   if (away.length > 0) {
     return err(
-      `${away.map(nameOfMember).join(' and ')} is offline and cannot be configured for the QDevice: start it, or remove it first`,
+      `${away.map(nameOfMember).join(' and ')} is offline and cannot be configured for the QDevice. It must be online or removed first. ${SEE_STATUS}`,
     );
   }
   if (!hasHalves(present) && !force) {

@@ -9,6 +9,7 @@ import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts'
 import { storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../core/conf/named-node.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import type { Node } from '../../node/node.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { askDependents, askInEmergency, consentOfDependents, refusalIn } from '../dependents/ask.ts';
@@ -238,7 +239,7 @@ export async function planDissolution(self: Node): Promise<DependentAnswer[]> {
   const away = status.members.filter(({ state }) => state === 'absent').map(nameOrId);
   if (away.length > 0)
     throw new Error(
-      `${away.join(', ')} is offline and would keep trying to rejoin the cluster. Remove it first, or bring it back as "pvecm status" advises.`,
+      `${away.join(', ')} is offline and would keep trying to rejoin the cluster. It must be online or removed first. ${SEE_STATUS}`,
     );
   return consentOfDependents(self, status, [{ kind: 'dissolve' }]);
 }

@@ -7,6 +7,7 @@ import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import type { DependentAnswer } from '../../core/changes/dependents/change.ts';
 import { isRefusedForSbd } from '../../core/conf/watchdogs/self-fencing.ts';
+import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';
@@ -135,8 +136,8 @@ function leftOut({ members }: EngineStatus, words: readonly string[]): MemberSta
   const away = members.filter((member) => member.state === 'absent' && !left.includes(member)).map(nameOfMember);
   if (away.length === 0) return left;
   throw new Error(
-    `${away.join(' and ')} is offline and cannot receive a new key. Start it first, or use --without ${away.join(' ')} ` +
-      'and copy /etc/corosync/authkey to it manually before it starts again.',
+    `${away.join(' and ')} is offline and cannot receive a new key. Wait until it is online, or use --without ${away.join(' ')} ` +
+      `and copy /etc/corosync/authkey to it manually before it starts again. ${SEE_STATUS}`,
   );
 }
 

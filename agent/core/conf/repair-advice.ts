@@ -3,6 +3,8 @@
 export const USE_REPAIR = 'Choose "Repair…" in the app.';
 /** For refusals, which cannot tell whether a node may simply be started. While quorum is forced, it may not. */
 export const SEE_HEALTH = 'The Health panel says how offline nodes can return.';
+/** The same for the refusals of our agent, which are also read without the app. */
+export const SEE_STATUS = 'Before an offline node returns, run "pvecm status": it warns if that is unsafe.';
 export const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
 /** Separates the manual procedure from the rest of a remedy. The advice to use the repair is left out, because the page has its button. */

@@ -248,7 +248,10 @@ describe('a new key on a running cluster', () => {
     await until('two members', 60_000, () => one.members() === 2);
     const ran = await pvecm(one, 'rekey').ran;
     assert.equal(ran.code, 1);
-    assert.match(ran.stderr, /n3 is offline and cannot receive a new key\. Start it first, or use --without n3/);
+    assert.match(
+      ran.stderr,
+      /n3 is offline and cannot receive a new key\. Wait until it is online, or use --without n3/,
+    );
     three.start();
     await whole();
     oneKeyEach();

@@ -419,7 +419,7 @@ describe('a node of Proxmox VE that is off', () => {
       return whyNotRemoved({ nodes: [], status, present: conf }, nodeIds);
     };
     assert.equal(refusal('3'), null);
-    assert.match(refusal('23') ?? '', /^db2 is offline too.*remove the others together\.$/);
+    assert.match(refusal('23') ?? '', /^db2 is offline too.*remove the others together\. The Health panel/);
     assert.equal(refusal('23', [2, 3]), null);
     const status = statusOf(facts('db1', { ...proxmox(conf), quorum: without('23') }).observation) ?? assert.fail();
     const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, [3]);

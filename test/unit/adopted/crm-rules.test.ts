@@ -82,7 +82,7 @@ describe('a join with crmsh', () => {
   });
 
   const refusals: [Partial<rules.JoinFacts>, RegExp][] = [
-    [{ offline: ['hp2'] }, /Start the cluster on hp2/],
+    [{ offline: ['hp2'] }, /hp2 must be online or removed first\. The Health panel/],
     [{ seed: host('hp1', 'locked yes') }, /Another crm command/],
     [{ seed: host('hp1', 'core-hosts alice@hp1, alice@hp2') }, /logs in as alice@hp1 and alice@hp2/],
     [{ seed: host('hp1', 'no-ssh yes') }, /core.no_ssh forbids on hp1/],

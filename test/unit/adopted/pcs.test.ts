@@ -221,7 +221,10 @@ test('a QDevice is removed only when the nodes have quorum without it', () => {
     [pair, withDevice(confOf(3), 'q')].flatMap((conf) => qdevice.checkDeviceRemoval(conf, [])),
     [],
   );
-  assert.match(summarize(qdevice.checkDeviceRemoval(pair, [nodeOf(2)])), /^fail: .*1 of the 2 votes.*Bring n2 back/);
+  assert.match(
+    summarize(qdevice.checkDeviceRemoval(pair, [nodeOf(2)])),
+    /^fail: .*1 of the 2 votes.*n2 must be online first\. The Health panel/,
+  );
   assert.match(
     summarize(qdevice.checkDeviceRemoval(withDevice(confOf(3), 'q'), [nodeOf(2)])),
     /^fail: .*2 of the 3 votes/,

@@ -202,7 +202,7 @@ describe('new addresses for a running ring', () => {
   });
 
   test('are refused while a node is away, for it would not find the others', () => {
-    assert.match(refusal({ away: [3] }, move()), /n3 is offline: .* it would not find the others/);
+    assert.match(refusal({ away: [3] }, move()), /n3 is offline: .* it would not find the others.*run "pvecm status"/);
   });
 
   test('are refused when they are on no interface of the node, which are then named', () => {

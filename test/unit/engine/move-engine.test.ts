@@ -116,7 +116,10 @@ describe('the plan of a move', () => {
 
   test('is refused with a node away, with agents of several versions, and where the engine runs already', () => {
     const members = status.members.map((one) => (one.nodeId === 3 ? { ...one, state: 'absent' as const } : one));
-    assert.match(refusal({ status: { ...status, members } }), /pve3 is offline and would be left behind/);
+    assert.match(
+      refusal({ status: { ...status, members } }),
+      /pve3 is offline and would be left behind.*run "pvecm status"/,
+    );
     const older = new Map(facts).set(2, { nodeId: 2, name: 'pve2', disk: null, running: 4, agent: '0.0.9' });
     assert.match(refusal({ facts: older }), /pve2 runs a different agent version/);
     assert.match(refusal({ facts: new Map() }), /pve1, pve2, pve3 runs a different agent version/);

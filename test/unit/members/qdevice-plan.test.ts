@@ -59,7 +59,7 @@ describe('a cluster gets a witness', () => {
   });
 
   test('when all nodes are there to be told', () => {
-    assert.match(refusal(2, 'w', [2]), /pve2 is offline and cannot be configured for the QDevice/);
+    assert.match(refusal(2, 'w', [2]), /pve2 is offline and cannot be configured for the QDevice.*run "pvecm status"/);
   });
 
   test('when it helps, or when that is insisted on', () => {

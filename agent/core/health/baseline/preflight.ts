@@ -90,7 +90,7 @@ function describeSbdDelay({ method, nodes }: Preflight): string[] {
 
 const refuseQDeviceRestartWithoutSpareVote: Rule = ({ after, before, needsQDeviceVote }) =>
   needsQDeviceVote && changesQDevice(before, after)
-    ? 'This change restarts the QDevice client, but the cluster currently needs the QDevice vote for quorum. Bring the offline nodes back first.'
+    ? 'This change restarts the QDevice client, but the cluster currently needs the QDevice vote for quorum. Wait until the offline nodes are back.'
     : null;
 
 const RULES: readonly Rule[] = [

@@ -2,6 +2,7 @@
 import type { AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import type { KnownCluster } from '../../../../agent/core/changes/addresses/plan-moves.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { Check, ClusterView } from '../../api.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
@@ -43,7 +44,7 @@ export function listAllMembers({ members }: ClusterView, isConnected: (hostId: s
   const offline = members.flatMap(({ name, state }) => (state === 'member' ? [] : name));
   if (offline.length > 0)
     throw new Error(
-      `${listed(offline)} ${isOrAre(offline)} offline. An address change is kept only when every node has tested it. Bring all nodes online first.`,
+      `${listed(offline)} ${isOrAre(offline)} offline. An address change is kept only when every node has tested it. ${SEE_HEALTH}`,
     );
   return members.map(({ hostId, name, nodeId }) => {
     if (hostId === null || !isConnected(hostId))

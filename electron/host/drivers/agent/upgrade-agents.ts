@@ -1,4 +1,5 @@
 /** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { joinNames } from '../../../../agent/core/counted.ts';
 import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
@@ -21,7 +22,7 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
     );
   if (absent.length > 0)
     throw new Error(
-      `All nodes must be connected, but ${joinNames(absent)} is not. Start it, or remove it from the cluster, and try again.`,
+      `All nodes must be connected, but ${joinNames(absent)} is not. It must be online or removed first. ${SEE_HEALTH}`,
     );
   if (away.length > 0)
     throw new Error(

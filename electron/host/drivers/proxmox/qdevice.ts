@@ -2,6 +2,7 @@
 import { deviceOf, model, parse, withDevice, withoutDevice } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isLoopback } from '../../../../agent/core/conf/valid-names.ts';
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -24,7 +25,7 @@ const checkCluster = (survey: Survey): Check[] => [
   ...failIf('cluster', 'Cluster state', whyNotChanged(survey)),
   ...checkOnline(
     absentOf(survey).map(({ name }) => name),
-    'pvecm changes the QDevice only while all nodes are online. Start each node, or remove it from the cluster.',
+    `pvecm changes the QDevice only while all nodes are online. Each node must return or be removed first. ${SEE_HEALTH}`,
   ),
   ...checkAllListed(survey),
 ];

@@ -1,6 +1,7 @@
 /** Decides whether nodes can be removed from a Proxmox VE cluster, and describes what they leave behind. Pure. */
 import { model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import { isMajority } from '../../../../agent/core/quorum/majority.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../adopted/survey.ts';
@@ -37,7 +38,7 @@ export function whyNotRemoved(
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
     ? 'Some nodes are still running: first use "Repair…" to bring them back into the cluster.'
-    : 'First start the nodes that you want to keep, then remove the others together.';
+    : `When the nodes that you want to keep are online, remove the others together. ${SEE_HEALTH}`;
   return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }
 

@@ -1,6 +1,7 @@
 /** Plans "Separate a Node Without Reinstalling" of pvecm(1): one script on the node, and then "pvecm delnode" on another. */
 import { configVersionOf, model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import { listMemberIds } from '../../../../agent/core/health/observation/host-state.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
@@ -150,7 +151,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     ...failIf('cluster', 'Cluster state', whyNotChanged(survey)),
     ...checkOnline(
       absentOf(survey).flatMap((node) => (node.nodeId === nodeId ? [] : node.name)),
-      'A node that does not receive the new corosync.conf cannot rejoin. Start the node, or remove it from the cluster first.',
+      `A node that does not receive the new corosync.conf cannot rejoin, so it must be online or removed first. ${SEE_HEALTH}`,
     ),
     ...failIf(
       'hosts',

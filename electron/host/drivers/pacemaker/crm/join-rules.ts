@@ -3,6 +3,7 @@ import { linksOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
 import type { InterfaceAddress } from '../../../../../agent/core/tool-output/machine-questions.ts';
+import { SEE_HEALTH } from '../../../../../agent/core/conf/repair-advice.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { CRM_LOCK, isAtLeast, QDEVICE_DIRECTORY, SYNCED_PATHS, usesCsync2, type CrmFacts } from './facts.ts';
@@ -96,7 +97,7 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
   const linksOfVersion4 = rrpMode === 'active' || rrpMode === 'passive' ? 2 : 1;
   return [
     offline.length > 0 &&
-      `crmsh logs in to every node. Start the cluster on ${listed(offline)}, or remove each offline node first.`,
+      `crmsh logs in to every node, so ${listed(offline)} must be online or removed first. ${SEE_HEALTH}`,
     seed.isLocked &&
       `Another crm command is changing the cluster. If none is running, remove ${CRM_LOCK} on ${seed.name}.`,
     ...findCsync2Problems(seed),

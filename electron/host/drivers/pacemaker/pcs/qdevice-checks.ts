@@ -80,7 +80,7 @@ export function checkDeviceRemoval(present: string, offline: readonly NamedNode[
   const advice =
     offline.length === 0
       ? 'Stop the cluster, and run "pcs quorum device remove".'
-      : `Bring ${listed(offline.map(({ name }) => name))} back first.`;
+      : `${listed(offline.map(({ name }) => name))} must be online first. ${SEE_HEALTH}`;
   return failOn('qdevice', 'The cluster keeps quorum', [
     online < needed &&
       `Without the QDevice, the nodes have only ${online} of the ${needed} votes required for quorum, so Pacemaker would stop all resources. ${advice}`,
