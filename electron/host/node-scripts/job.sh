@@ -5,7 +5,7 @@
 # The job's directory is its first argument. "log" there has its output, and "outcome" is one of these:
 #   done, undone   the job has ended
 #   half-undone    this node is as it was before, but the job could not undo its changes on the other nodes
-#   stuck          a step has failed that the job cannot do without
+#   stuck          a step has failed that the job cannot do without. The file "remains" may say what is not running
 dir=$1
 job_unit=ringmaster-job.service
 
@@ -35,11 +35,17 @@ finish() {
   exit 0
 }
 
+# finish_stuck COMMAND...: the command prints sentences on what is not running.
+finish_stuck() {
+  "$@" | tee "$dir/remains"
+  finish stuck
+}
+
 begin_job() {
   cd / || exit 1
   exec </dev/null >>"$dir/log" 2>&1
   for outcome in 'done' undone; do ! is_marked "$outcome" || finish "$outcome"; done
-  rm -f "$dir/outcome"
+  rm -f "$dir/outcome" "$dir/remains"
   ! is_marked begun || echo 'Continuing after an interruption'
 }
 

@@ -8,6 +8,7 @@
 #   resources                the node's HA resources
 #   state.RESOURCE           the state that was requested before the job set the resource to ignored
 #   shared-edits, own-edits  for apply_edits: in /etc/pve, and elsewhere on this node
+#   mark.keeping             the job no longer restores the old name, because HA may be running under the new one
 #   ran.UNIT                 the unit was running before the job reloaded it
 #   peers, peer-NAME.sh      the other nodes with their addresses, and the script for each
 begin_job
@@ -65,6 +66,8 @@ stop_ha() {
 }
 
 # This unit is ordered before the HA services, so they start when it has ended.
+start_ha() { xargs -r systemctl start --no-block < "$dir/ha-units"; }
+
 resume_ha() {
   failed=''
   while read -r resource; do
@@ -72,7 +75,16 @@ resume_ha() {
     state=$(requested_state "$resource") || failed=yes
     [ "$state" != ignored ] || limited 200 ha-manager set "$resource" --state "$(cat "$dir/state.$resource")" </dev/null || failed=yes
   done < "$dir/resources"
-  xargs -r systemctl start --no-block < "$dir/ha-units" && [ -z "$failed" ]
+  start_ha && [ -z "$failed" ]
+}
+
+describe_ignored() {
+  ignored=$(while read -r resource; do
+    [ -s "$dir/state.$resource" ] || continue
+    ! is_mounted || [ "$(requested_state "$resource")" = ignored ] || continue
+    echo "$resource"
+  done < "$dir/resources" | paste -sd ' ')
+  [ -z "$ignored" ] || echo "HA does not start or recover these resources, which stay ignored until the job has ended: $ignored."
 }
 
 # pmxcfs starts only if the host name resolves, so both names resolve until the end.
@@ -96,7 +108,7 @@ prepare() {
 undo() {
   mark undoing
   printf '/etc/hosts\n%s\n\n' "$hosts_line" | run 'Restore /etc/hosts' apply_edits
-  retry 'Return the resources to HA' resume_ha || finish stuck
+  retry 'Return the resources to HA' resume_ha || finish_stuck describe_ignored
   finish undone
 }
 
@@ -204,17 +216,61 @@ restore_shared_files() {
   done < "$dir/shared-edits" | apply_edits
 }
 
-# HA must not run on a node whose name differs from that in corosync.conf, so such a failure keeps the job open.
+# Touches nothing under the old name, which may be that of another node.
+keep_new_name() {
+  mark keeping
+  copy_node_files
+  set_host_name "$new_hostname" && restart_pmxcfs "$new" || return
+  limited 100 pvecm updatecerts --force
+  reload_firewall && reload_services
+}
+
+has_name() { is_running_as "$1" && [ "$(uname -n | cut -d . -f 1)" = "$1" ]; }
+
+# describe_state NAME OTHER_NAME
+describe_state() {
+  units=$(paste -sd ' ' "$dir/ha-units" | sed 's/ / and /')
+  if ! is_mounted; then
+    echo "pve-cluster is stopped on this node, so /etc/pve is missing there${units:+, and $units cannot run}."
+  elif has_name "$1"; then
+    echo "The node is running as $1${units:+, with $units}."
+  else
+    echo "The node is not running under its name in corosync.conf, $1.${units:+ Do not start $units there: HA could start a guest twice.}"
+  fi
+  ! ls "$nodes/$2"/*/[0-9]*.conf >/dev/null 2>&1 || echo "The guests in $nodes/$2 were not moved to $nodes/$1."
+  describe_ignored
+}
+
+# For a failure that keeps the job open. HA runs again only under the name in corosync.conf, and the job never leaves that name
+# afterwards. The resources return only when their files, storages and rules have that name too.
+give_up() {
+  name=$old other=$new
+  if is_committed; then
+    name=$new other=$old
+    if is_running_as "$new" || ! is_old_name_free >/dev/null; then run "Keep the name $new" keep_new_name; fi
+  fi
+  if ! has_name "$name"; then
+    # After a boot, their start is waiting for the end of this job.
+    systemctl stop --no-block pve-ha-lrm pve-ha-crm
+  elif is_marked renamed; then
+    retry 'Return the resources to HA' resume_ha
+  else
+    run 'Start the HA services on this node' start_ha
+  fi
+  finish_stuck describe_state "$name" "$other"
+}
+
 restore_old_name() {
+  ! is_marked keeping || give_up
   mark restoring
   retry 'Restore the host name' set_host_name "$old_hostname"
-  retry 'Start pve-cluster' start_pmxcfs || finish stuck
-  [ "$(uname -n)" != "$new_hostname" ] || finish stuck
+  retry 'Start pve-cluster' start_pmxcfs || give_up
+  [ "$(uname -n)" != "$new_hostname" ] || give_up
   wait_for_quorum
-  retry "Check that no other node is named $old" is_old_name_free || finish stuck
-  retry 'Restore the old name in corosync.conf' with_lock /etc/pve/corosync.conf restore_conf || finish stuck
-  retry "Move the guests back to $nodes/$old" move_guests "$new" "$old" || finish stuck
-  retry "Restart pve-cluster as $old" restart_pmxcfs "$old" || finish stuck
+  retry "Check that no other node is named $old" is_old_name_free || give_up
+  retry 'Restore the old name in corosync.conf' with_lock /etc/pve/corosync.conf restore_conf || give_up
+  retry "Move the guests back to $nodes/$old" move_guests "$new" "$old" || give_up
+  retry "Restart pve-cluster as $old" restart_pmxcfs "$old" || give_up
   retry 'Reload the firewall with the old name' reload_firewall
   retry 'Restore the node in storages, jobs and HA rules' restore_shared_files
   run 'Wait until Corosync has loaded the old name' load_conf "$old"
@@ -225,7 +281,7 @@ restore_old_name() {
 
 if ! is_marked begun; then active_ha_units > "$dir/ha-units"; mark begun; fi
 if ! is_marked undoing && ! is_marked renamed; then
-  ! is_marked restoring || restore_old_name
+  is_marked keeping || ! is_marked restoring || restore_old_name
   # After a boot, pve-cluster may have refused to start under the new name.
   ! is_marked committed || is_mounted || run 'Start pve-cluster' start_pmxcfs || restore_old_name
 fi
@@ -238,7 +294,7 @@ if ! is_committed; then
   is_committed || undo
 fi
 mark committed
-retry "Check that no other node is named $old" is_old_name_free || finish stuck
+retry "Check that no other node is named $old" is_old_name_free || give_up
 is_marked renamed || take_new_name || restore_old_name
 mark renamed
 run "Renew the node's certificate and SSH host key entry" limited 100 pvecm updatecerts --force
@@ -246,5 +302,5 @@ run 'Rename the node in its own files' edit_own_files
 run 'Reload the services that have read the host name' reload_services
 run "Remove $nodes/$old" remove_directory "$old" "$new"
 while read -r peer peer_address; do run "Rename the node in the files of $peer" on_peer "$peer" "$peer_address"; done < "$dir/peers"
-retry 'Return the resources to HA' resume_ha || finish stuck
+retry 'Return the resources to HA' resume_ha || finish_stuck describe_ignored
 finish 'done'

@@ -13,6 +13,9 @@ const STORAGES = '/etc/pve/storage.cfg';
 const MEMBERS = '"quorate": 1\n"old": { "id": 2 }\n"new": { "id": 2 }\n';
 const RESOURCES = '/etc/pve/ha/resources.cfg';
 const guestOn = (name: string): string => `/etc/pve/nodes/${name}/qemu-server/100.conf`;
+const START_HA = 'systemctl start --no-block pve-ha-lrm pve-ha-crm';
+const STOP_HA = 'systemctl stop --no-block pve-ha-lrm pve-ha-crm';
+const lastHaCall = (node: FakeNode): string | undefined => node.takeCalls(/^systemctl st.* pve-ha/).at(-1);
 
 function openProxmox(context: TestContext, files: Record<string, string> = {}): FakeNode {
   const node = new FakeNode(context, {
@@ -77,6 +80,63 @@ test('Proxmox VE: the job does not empty the directory of another host that has 
   assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'stuck');
   assert.match(node.log, /Another node is named old now/);
   assert.equal(node.read(guestOn('old')), 'name: web\n');
+  assert.deepEqual([node.read('/run/hostname'), lastHaCall(node)], ['new\n', START_HA]);
+  assert.match(
+    node.read('/job/remains') ?? '',
+    /^The node is running as new, .*\nThe guests in \S+\/old were not moved/,
+  );
+
+  node.write({ '/etc/pve/corosync.conf': AFTER });
+  assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'done', node.log);
+  assertRunsAs(node, 'new');
+  assert.equal(node.read('/job/remains'), null);
+});
+
+test('Proxmox VE: HA gets its resources back if the old name is taken after the node has the new one', (context) => {
+  const node = openProxmox(context, { '/job/own-edits': '/etc/mailname\nold\nnew\n', '/etc/mailname': 'old\n' });
+  node.write({ '/run/crash-after': '/etc/mailname\n' });
+  assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'crashed', node.log);
+  const foreign = '/etc/pve/nodes/old/qemu-server/200.conf';
+  node.write({ '/etc/pve/corosync.conf': formatConf(['peer', 1], ['new', 2], ['old', 3]), [foreign]: 'name: db\n' });
+  assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'stuck', node.log);
+  assertRunsAs(node, 'new');
+  assert.equal(node.read(foreign), 'name: db\n');
+});
+
+const EDIT_SHARED = 'Rename the node in storages, jobs and HA rules';
+const RESTORE_CONF = 'Restore the old name in corosync.conf';
+const RUNS = /^The node is running as \w+, with pve-ha-lrm and pve-ha-crm\./;
+const WRONG_NAME = /^The node is not running under its name in corosync\.conf, \w+\. Do not start pve-ha-lrm and/;
+
+for (const [first, second, call, remains, name] of [
+  [EDIT_SHARED, RESTORE_CONF, START_HA, RUNS, 'new'],
+  [EDIT_SHARED, 'Restore the host name', START_HA, RUNS, 'new'],
+  ['Restart pve-cluster', 'Move the guests back to /etc/pve/nodes/old', START_HA, RUNS, 'old'],
+  ['Set the host name', RESTORE_CONF, STOP_HA, WRONG_NAME, 'old'],
+  [EDIT_SHARED, 'Restart pve-cluster as old', STOP_HA, WRONG_NAME, 'old'],
+] as const)
+  test(`Proxmox VE: HA runs only under the right name when "${first}" and "${second}" fail`, (context) => {
+    const node = openProxmox(context);
+    assert.equal(node.runJob(withFailingStep(withFailingStep(RENAME_PROXMOX_SHELL, first), second)), 'stuck', node.log);
+    assert.deepEqual([lastHaCall(node), node.read(RESOURCES)], [call, 'vm: 100\n\tstate ignored\n'], node.log);
+    assert.match(node.read('/job/remains') ?? '', remains);
+    assert.match(node.read('/job/remains') ?? '', /stay ignored until the job has ended: vm:100\.\n$/);
+
+    node.remove('/run/fault');
+    assert.equal(node.runJob(RENAME_PROXMOX_SHELL), name === 'old' ? 'undone' : 'done', node.log);
+    // A restart of pve-cluster could let the watchdog reset the node.
+    if (call === START_HA) assert.doesNotMatch(node.read('/run/calls') ?? '', /start pve-cluster/);
+    assertRunsAs(node, name);
+  });
+
+test('Proxmox VE: the job says that pve-cluster starts under neither name', (context) => {
+  const node = openProxmox(context, { '/run/no-start-as-new': '', '/run/no-start-as-old': '' });
+  assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'stuck', node.log);
+  assert.equal(lastHaCall(node), STOP_HA);
+  assert.match(node.log, /^pve-cluster is stopped on this node, .*pve-ha-crm cannot run\.\n.*ignored.*vm:100\.\n$/m);
+  node.remove('/run/no-start-as-old');
+  assert.equal(node.runJob(RENAME_PROXMOX_SHELL), 'undone', node.log);
+  assertRunsAs(node, 'old');
 });
 
 function assertRunsAs(node: FakeNode, name: string): void {
@@ -88,7 +148,7 @@ function assertRunsAs(node: FakeNode, name: string): void {
   );
   assert.ok(node.read('/etc/pve/.members')?.startsWith(`"nodename": "${name}"`));
   assert.equal(node.read('/run/firewall-name') ?? 'old\n', `${name}\n`);
-  assert.equal(node.takeCalls(/^systemctl st.* pve-ha/).at(-1), 'systemctl start --no-block pve-ha-lrm pve-ha-crm');
+  assert.equal(lastHaCall(node), START_HA);
 }
 
 for (const [title, name, version] of [

@@ -141,9 +141,14 @@ systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
   const cause = failures.length === 0 ? `The change was interrupted on ${name}.` : failures.join(' ');
   // The undo steps of the procedure do the rest.
   if (outcome === 'undone' || outcome === 'half-undone') throw new Error(`${cause} ${undone}`);
+  if (outcome === 'stuck') {
+    const remains = await runReading(async () =>
+      connectTo(link).shell(`cat ${directory}/remains 2>/dev/null; exit 0`, ASK_MS),
+    ).catch(() => '');
+    const nextStep = `Read ${directory}/log on ${name}, fix the cause, and run there: systemctl start ${UNIT}`;
+    throw new OutcomeUnknown([cause, ...remains.split('\n').filter(Boolean), nextStep].join(' '));
+  }
   throw new OutcomeUnknown(
-    outcome === 'stuck'
-      ? `${cause} Read ${directory}/log on ${name}, fix the cause, and run there: systemctl start ${UNIT}`
-      : `${name} has not reported the result. It completes or undoes the change by itself, also after a reboot. If it is off, power it on. Its log is ${directory}/log.`,
+    `${name} has not reported the result. It completes or undoes the change by itself, also after a reboot. If it is off, power it on. Its log is ${directory}/log.`,
   );
 }
