@@ -170,6 +170,27 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     for (const host of hosts) assert.doesNotMatch((await host.attempt('cat /var/log/resets')).stdout, /hp1\n[^]*hp1/);
   });
 
+  test('while HA is paused, a reboot still shuts the machine down, and the status says that it stays stopped', async () => {
+    const [hp1] = hosts;
+    const countStops = async (): Promise<number> =>
+      Number(await hp1.run('grep -c "VM 100 was stopped" /var/log/ringmaster/events.jsonl'));
+    const stops = await countStops();
+    await hp1.run('pvecm ha pause');
+    assert.match((await hp1.attempt('pvecm may-stop hp1')).stdout, /^Yes, but 1 guest stops/);
+    // Without the default dependencies, the listener lasts until the end of the shutdown.
+    await hp1.run(`systemd-run --quiet --property=DefaultDependencies=no \\
+      sh -c 'exec virsh event --loop --event lifecycle > /root/lifecycle'; sleep 2`);
+    await hp1.reboot();
+    assert.equal(await countStops(), stops + 1);
+    assert.match(await hp1.run('cat /root/lifecycle'), /Shutdown Finished after guest request/);
+    let status = '';
+    const isNamed = async (): Promise<boolean> =>
+      /vm:100.* not running\. Pacemaker does not start/.test((status = (await hp1.attempt('pvecm doctor')).stdout));
+    assert.ok(await until(isNamed, 90_000, 1000), status);
+    await hp1.run('pvecm ha resume');
+    assert.ok(await until(async () => (await placeOf(hp1, 'vm:100')) === 'hp1', 120_000, 500), 'it does not run');
+  });
+
   for (const proof of [INTERRUPTED_RENAME, TWO_NODES])
     test(`the fix works: ${proof.faults.join(', ')}`, () => provePrinted({ lab, nodes: hosts }, askDoctor, [proof]));
 });

@@ -30,8 +30,10 @@ export async function listGuests(context: DriverContext, clusterId: string): Pro
   return { ...merged, guests: merged.guests.map((guest) => withHaState(guest, resources)) };
 }
 
-export async function configuredGuests(context: DriverContext, clusterId: string): Promise<ConfiguredGuest[]> {
-  const { guests } = await listGuests(context, clusterId);
+export const configuredGuests = async (context: DriverContext, clusterId: string): Promise<ConfiguredGuest[]> =>
+  listBootStarts((await listGuests(context, clusterId)).guests);
+
+export function listBootStarts(guests: readonly GuestView[]): ConfiguredGuest[] {
   return guests.map(({ detail, isBootPending, kind, node, onBoot, state, vmid }) => ({
     id: `${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`,
     node,
