@@ -21,6 +21,7 @@ export async function expectAlarm(view: () => ClusterState, fault: string): Prom
 const BRINGS_BACK =
   /powered on|power (it|them) on|(?<!cannot )\bstart (it|the (node|cluster|engine)|corosync|pacemaker|another|db\d|hp\d)|systemctl (re)?start (corosync|pacemaker)|\bbring\b|check the (cable|network|cluster network)|restor\w+ the connection|repair the network|nft |reconnect/i;
 const WAITS = /^Do not (start or reconnect|reconnect or restart)\b/;
+const PROTECTS = /^(First (protect the data|choose the side)|The repair must restore the nodelist first)/;
 
 /** Reads all that the page can show as an administrator would, and not by the flags of the findings. */
 export function assertProtectsFirst({ checkup, findings, health, members }: ClusterState): void {
@@ -30,18 +31,20 @@ export function assertProtectsFirst({ checkup, findings, health, members }: Clus
     ...health.checks.flatMap(({ results }) => results.flatMap(({ finding }) => finding ?? [])),
     ...members.flatMap((member) => member.findings ?? []),
   ].flatMap(withEffects);
-  const advice = all.flatMap(({ fault, remedy }) =>
-    remedy === null || fault === 'split-brain' ? [] : remedyText(remedy),
+  const remedies = all.flatMap(({ fault, remedy }) => (remedy === null || fault === 'split-brain' ? [] : remedy));
+  const { waiting = [], others = [] } = Object.groupBy(remedies, ({ doNot = '', text }) =>
+    WAITS.test(doNot) && PROTECTS.test(text) ? 'waiting' : 'others',
   );
   const texts = [
     health.headline,
-    ...advice,
-    ...all.flatMap(({ message, summary = '' }) => [message, summary]),
+    ...others.map(remedyText),
+    ...waiting.flatMap(({ byHand }) => byHand ?? []),
+    ...all.flatMap(({ cause = '', message, summary = '' }) => [cause, message, summary]),
     ...members.flatMap(({ down, trouble }) => [down?.why ?? '', trouble?.reason ?? '']),
   ];
   assert.deepEqual([...new Set(texts.filter((text) => BRINGS_BACK.test(text) && !WAITS.test(text)))], []);
   assert.ok(
-    advice.some((text) => WAITS.test(text) && text.includes('choose the side to keep')),
-    advice.join('\n'),
+    waiting.some(({ text }) => text.includes('choose the side to keep')),
+    remedies.map(remedyText).join('\n'),
   );
 }

@@ -260,13 +260,18 @@ function heldTrial(cluster: ClusterState, { endedMs, subject, trial }: Entry): C
 
 function findingsOf({ comparison, error, stage, version }: ApplyCheck): Finding[] {
   if (comparison === null) {
-    const message = `The rollback of ${nameVersion(version)} is not verified yet. ${error ?? ''}`.trim();
-    return stage === 'rollback' ? [finding('rollback-unverified', 'warning', message)] : [];
+    const lead = `The rollback of ${nameVersion(version)} is not verified yet.`;
+    return stage === 'rollback' ? [finding('rollback-unverified', 'warning', lead, { detail: error ?? '' })] : [];
   }
-  if (comparison.losses.length === 0) return [];
-  const losses = describeLosses(comparison.losses);
+  const [first, ...rest] = comparison.losses;
+  if (first === undefined) return [];
+  const detail = describeLosses(rest);
   if (stage === 'trial')
-    return [finding('trial-losses', 'error', `${nameVersionFirst(version)} caused unexpected problems: ${losses}`)];
-  const message = `The rollback of ${nameVersion(version)} is incomplete: ${losses}`;
-  return [finding('rollback-incomplete', 'error', message)];
+    return [
+      finding('trial-losses', 'error', `${nameVersionFirst(version)} caused unexpected problems: ${first.text}`, {
+        detail,
+      }),
+    ];
+  const lead = `The rollback of ${nameVersion(version)} is incomplete: ${first.text}`;
+  return [finding('rollback-incomplete', 'error', lead, { detail })];
 }

@@ -449,7 +449,8 @@ test('a node that is cut off has the cause and the command that Repair shows, un
     ['db1: iptables -I INPUT -p udp -s 10.243.114.0/24 --dport 5405 -j ACCEPT'],
   );
   const forced = adviseWith(1);
-  assert.match(forced.text, /^Do not reconnect or restart any node yet\. First open "Repair…"/);
+  assert.equal(forced.doNot, 'Do not reconnect or restart any node yet.');
+  assert.match(forced.text, /^First choose the side to keep/);
   assert.equal(forced.steps, undefined);
 });
 

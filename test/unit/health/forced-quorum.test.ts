@@ -65,8 +65,9 @@ test('the page begins with the protection, for nodes that are off, stopped or cu
     assertProtectsFirst(view);
     assert.match(
       listActions(view)[0] ?? '',
-      /^Do not start or reconnect db2 and db3 yet\. First protect the data of db1: .* keep\. Then start the nodes one at a time/,
+      /^First protect the data of db1: .* keep in the repair\. Then start the nodes one at a time/,
     );
+    assert.equal(view.findings[0]?.remedy?.doNot, 'Do not start or reconnect db2 and db3 yet.');
   }
 });
 
@@ -99,6 +100,8 @@ test('with our agent the advice names "pmxcfs prefer", and replaces what a stopp
 test('the findings of an earlier health check follow the forced quorum', () => {
   const start = {
     text: 'Start Pacemaker.',
+    byHand: 'Power it on, and start the cluster there.',
+    doNot: 'Do not wait: start the node now.',
     steps: [{ node: 'db2', title: 'Start', command: 'systemctl start pacemaker' }],
   };
   const stored = finding('pacemaker-stopped', 'error', 'Pacemaker is not running on db2.', {
@@ -112,6 +115,7 @@ test('the findings of an earlier health check follow the forced quorum', () => {
   const during = withNews(see(forcedOnDb1), [stored]);
   assert.equal(during.checkup.last?.news.length, 1);
   assertProtectsFirst(during);
+  assert.deepEqual(Object.keys(during.checkup.last.news[0]?.remedy ?? {}).sort(), ['doNot', 'text']);
   const afterwards = withNews(
     see(() => ({})),
     during.checkup.last.news,

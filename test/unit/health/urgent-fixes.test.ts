@@ -154,7 +154,7 @@ describe('pmxcfs in local mode', () => {
   test('keeps the managers stopped until Repair has ended it', () => {
     const view = see(on('db1', { ...local, 'ha-node': 'watchdog closed' }, withoutCrm));
     assert.deepEqual(listUrgent(view), []);
-    assert.match(listCauses(view).find(({ fault }) => fault === 'no-ha-manager')?.remedy?.text ?? '', /^Do not start/);
+    assert.match(listCauses(view).find(({ fault }) => fault === 'no-ha-manager')?.remedy?.doNot ?? '', /^Do not start/);
 
     const cluster = new SimulatedCluster('proxmox', 3);
     const evidence = cluster.evidence(({ hostname, services }) => ({

@@ -99,6 +99,7 @@ const checkWatchdogs = (facts: Facts): Finding[] =>
     return reportFault(WATCHDOG_STALLED, {
       message: `${name} ${stall.reason}, so its watchdog will reset it.`,
       nodes: [name],
+      resets: [name],
       evidence: [{ node: name, text: '/run/watchdog-mux.active exists.' }],
       remedy: resumeCorosyncInTime(facts, node) ?? AVERT_RESET,
     });
@@ -118,6 +119,7 @@ function checkUnseenWatchdogs(facts: Facts): Finding[] {
     return reportFault(WATCHDOG_STALLED, {
       message: `${name} runs HA guests without a working /etc/pve, so its watchdog will reset it within a minute.`,
       nodes: [name],
+      resets: [name],
       evidence: [{ node: source.name, text: `ha-manager: service ${guest.sid} (${name}, started)` }],
       remedy: AVERT_RESET,
     });
@@ -179,7 +181,7 @@ export const probeConfiguration: Probe = (facts) => {
   if (!hasFiles && !usesPacemaker)
     return answerFor('configuration', 'off', namesOf(facts.nodes), 'The nodes share no configuration.');
   if (writeFault?.scope === 'cluster')
-    return [reportFault(READ_ONLY, { message: `/etc/pve is read-only on all nodes. ${writeFault.text}` })];
+    return [reportFault(READ_ONLY, { message: '/etc/pve is read-only on all nodes.', detail: writeFault.text })];
   const served = facts.nodes.filter((node) => quorum.quorate && node.state === 'member' && isServed(node, facts));
   return [
     ...checkPmxcfs(facts),
@@ -199,4 +201,6 @@ export const READ_ONLY: Fault = {
   impact: 'service',
   isInHeadline: true,
   explanation: 'The cluster has quorum, but too few nodes can store changes to /etc/pve.',
+  fixSummary:
+    'Fix the nodes that cannot store changes, for example by freeing disk space. `pvecm status` gives the reason for each.',
 };

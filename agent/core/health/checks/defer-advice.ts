@@ -2,9 +2,10 @@
  * Each rule advises as if its fault were the only one. While quorum is forced or split, the usual fix of an absent node or a broken link
  * loses data. So every finding passes this file, which replaces all advice that could bring a node back. Pure.
  */
+import { withoutFullStop } from '../../typography.ts';
 import type { Contest } from '../cluster/contest.ts';
 import { entryOf } from '../faults/catalogue.ts';
-import { adviseOnReturn } from '../faults/return-advice.ts';
+import { toReturnRemedy } from '../faults/return-advice.ts';
 import type { Finding } from '../finding.ts';
 
 /** A fault of the other nodes counts unless its entry says otherwise, so that a new entry is safe by default. */
@@ -17,22 +18,28 @@ function mayBringNodesBack(found: Finding, { others }: Contest): boolean {
   return check === 'quorum' || fix === 'repair' || fix === 'diagnosis' || nodes.some((name) => others.includes(name));
 }
 
+/** Builds the remedy from nothing: each field of the old one, `byHand` above all, was written for a node that may return. */
 function defer(found: Finding, contest: Contest): Finding {
-  const { fix, isFromNode, message, remedy } = found;
-  const text = adviseOnReturn(contest);
+  const { fix, isFromNode, lead, remedy } = found;
+  const safe = toReturnRemedy(contest);
   // The summary of a node's own finding ends with its advice.
-  const deferred = { ...found, ...(isFromNode && { summary: message.replace(/\.$/, '') }), isDeferred: true } as const;
+  const deferred = { ...found, ...(isFromNode && { summary: withoutFullStop(lead) }), isDeferred: true } as const;
   // Repair cannot read such a node before these steps have run, so they remain as commands.
   if (remedy?.steps !== undefined && entryOf(found).precedesRepair === true)
     return {
       ...deferred,
       fix: 'commands',
-      remedy: { text: `${text} Run these commands only after that.`, steps: remedy.steps, isManual: true },
+      remedy: {
+        ...safe,
+        text: `${safe.text} Run these commands only after that.`,
+        steps: remedy.steps,
+        isManual: true,
+      },
     };
   return {
     ...deferred,
     ...((fix === 'steps' || fix === 'commands') && { fix: 'remedy' }),
-    remedy: { text, ...(remedy?.action && { action: remedy.action }) },
+    remedy: { ...safe, ...(remedy?.action && { action: remedy.action }) },
   };
 }
 

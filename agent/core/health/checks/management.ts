@@ -28,6 +28,8 @@ const WRONG_ADDRESS: Fault = {
   explains: ['login-failed'],
   explanation:
     '/etc/pve/.members has an address for a node that the node does not have. pmxcfs resolves it only at its start.',
+  fixSummary:
+    "*Repair…* restarts `pve-cluster` and renews the node's certificate, after it has corrected `/etc/hosts` if necessary. The guests keep running.",
 };
 
 const LOGIN_FAILED: Fault = {
@@ -35,6 +37,8 @@ const LOGIN_FAILED: Fault = {
   id: 'login-failed',
   releasedId: 'ssh-refused',
   explanation: 'A node cannot log in to another one by SSH, so no guest can migrate that way.',
+  fixSummary:
+    "Depending on the cause, *Repair…* distributes the SSH keys with `pvecm updatecerts`, starts sshd, or allows root's key from the other nodes. You must fix a firewall yourself.",
 };
 
 export const MANAGEMENT_FAULTS = [WRONG_ADDRESS, LOGIN_FAILED];
@@ -92,7 +96,8 @@ const checkAddresses = (facts: Facts): Finding[] =>
     const { name } = node;
     const restart = listRestartSteps(facts, name);
     return reportFault(WRONG_ADDRESS, {
-      message: `The other nodes contact ${name} at ${address}, which is not its address. Migrations and consoles fail.`,
+      message: `The other nodes contact ${name} at ${address}, which is not its address.`,
+      detail: 'Migrations and consoles fail.',
       nodes: [name],
       evidence: [{ node: name, text: `/etc/pve/.members lists ${name} with "ip": "${address}".` }],
       remedy:
@@ -114,11 +119,13 @@ function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
     const sources = [...new Set(failed.map(({ from }) => from))];
     const targets = [...new Set(failed.map(({ node }) => node))];
     const said = failed.map(({ error }) => error).join();
+    const { error: text, from: node } = failed[0] ?? {};
     const way = targets.length > 1 ? `from ${listed(sources)}` : `to ${listed(targets)}`;
     return reportFault(LOGIN_FAILED, {
       message: `${listed(sources)} cannot log in to ${listed(targets)} by SSH, so migrations ${way} fail.`,
       nodes: targets.length > 1 ? sources : targets,
       evidence: failed.map(({ address, error, from }) => ({ node: from, text: `ssh root@${address}: ${error}` })),
+      ...(node && text && { quote: { node, tool: 'ssh', text } }),
       remedy:
         targets.length > 1
           ? adviseOnSource(listed(sources), targets, said)

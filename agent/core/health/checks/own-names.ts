@@ -1,6 +1,5 @@
 /** A part of the sixth check: each node has the host name that the cluster knows, and on Proxmox VE that name resolves to the node. */
 import { familyOf } from '../../conf/address.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quoteAll } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating, findCurrentOwners } from '../cluster/guest-owners.ts';
@@ -114,14 +113,15 @@ function checkResolution(facts: Facts, node: LiveNode, hostname: string): Findin
   const resolver = resolverOf(node);
   const problem = findProblem(resolver, hostname, 'any');
   if (problem === null) return [];
-  const byHand = `${USE_REPAIR} By hand: map the name to the node's network address in /etc/hosts there, and then start pve-cluster.`;
+  const byHand = "Map the name to the node's network address in /etc/hosts there, and then start pve-cluster.";
   return [
     reportFault(ownNameFault(problem), {
-      message: `The name ${hostname} ${describeProblem(problem)} on ${node.name}. pve-cluster cannot start until this is fixed.`,
+      message: `The name ${hostname} ${describeProblem(problem)} on ${node.name}.`,
+      detail: 'pve-cluster cannot start until this is fixed.',
       nodes: [node.name],
       evidence: [quoteLookup(resolver, hostname)],
       ...(node.observation.pmxcfs.state === 'absent'
-        ? { severity: 'error', fix: 'repair', remedy: byHand }
+        ? { severity: 'error', fix: 'repair', remedy: { text: '', byHand } }
         : { remedy: correctHosts(facts, node) }),
     }),
   ];
@@ -144,7 +144,8 @@ function checkOwnAddress(facts: Facts, node: LiveNode): Finding[] {
   const restart = listRestartSteps(facts, name) ?? [];
   return [
     reportFault(OWN_NAME_FOREIGN, {
-      message: `${hostname} resolves to ${address} on ${name}, which is not an address of that node. ${harm}`,
+      message: `${hostname} resolves to ${address} on ${name}, which is not an address of that node.`,
+      detail: harm,
       nodes: [name],
       evidence: [quoteLookup(resolver, hostname)],
       remedy:

@@ -3,7 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
-import { predictService } from '../cluster/ha-recovery.ts';
+import { predictService, type Obstacle } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { partWithout } from '../cluster/node-loss.ts';
@@ -11,19 +11,26 @@ import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { retryGuests, restoreConfiguration, allowRecovery } from '../faults/proxmox-ha-fixes.ts';
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
-import type { CheckId, Remedy } from '../finding.ts';
+import { withFate, type CheckId, type Fate, type Finding, type Remedy } from '../finding.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { answerFor, type Answer, type Probe } from './answers.ts';
 
-/** `reason` is a sentence about one guest. A guest in the error state has steps instead of a `remedy`. `nodes`: those whose faults may be the cause. */
-type Outcome =
-  | { readonly answer: Exclude<Answer, 'no'>; readonly reason: string }
-  | {
-      readonly fault: Fault;
-      readonly reason: string;
-      readonly remedy?: Remedy | string;
-      readonly nodes?: readonly string[];
-    };
+/** Why one guest fails a check. */
+interface Failure {
+  readonly fault: Fault;
+  readonly fate: Fate;
+  /** The sentences that follow the lead. They call the guest "it", unless `isCommon`. */
+  readonly reason: string;
+  readonly isCommon?: boolean;
+  /** The cause as a sentence that stands alone. It gets the names of the guests, and those of their nodes. */
+  readonly cause?: (guests: string, nodes: readonly string[]) => string;
+  /** A guest in the error state has steps instead. */
+  readonly remedy?: Remedy | string;
+  /** Those whose faults may be the cause. */
+  readonly nodes?: readonly string[];
+}
+
+type Outcome = { readonly answer: Exclude<Answer, 'no'>; readonly reason: string } | Failure;
 
 /** A start includes the recovery of its disks, but none takes this long. */
 const START_MS = 300_000;
@@ -31,34 +38,58 @@ const MOVING = ['migrate', 'relocate', 'request_start_balance'];
 
 const bringBack = (text: string): Remedy => ({ text, needsAbsentNodes: true });
 
-const down = (reason: string, remedy: Remedy | string, ...nodes: string[]): Outcome => ({
+const down = (failure: Required<Pick<Failure, 'cause' | 'reason' | 'remedy'>> & Partial<Failure>): Failure => ({
   fault: GUEST_DOWN,
-  reason,
-  remedy,
-  nodes,
+  fate: 'down',
+  ...failure,
 });
-const CHECK_STATUS = 'Check the HA status for the cause.';
+
+const NOT_TAKEN_UP = down({
+  reason: 'No HA manager has taken up the request.',
+  isCommon: true,
+  cause: (guests) => `No HA manager has taken up the request to start ${guests}.`,
+  remedy: 'Check the HA status for the cause.',
+});
 
 function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): Outcome {
   if (!ha.hasManager && !ha.isTakingOver)
-    return down(
-      `Its node ${node} is offline, and no HA manager is active.`,
-      bringBack(`Start ${node}, or pve-ha-crm on an online node.`),
-    );
-  if (service.state === 'recovery' && mayChoose(ha, service).length === 0)
-    return down(
-      `${node} is fenced, and the HA rules allow none of the online nodes.`,
-      bringBack(`Start ${node}, or change the HA rule or group so that it allows an online node.`),
-    );
+    return down({
+      reason: `Its node ${node} is offline, and no HA manager is active.`,
+      cause: () => `${node} is offline, and no HA manager is active.`,
+      remedy: bringBack(`Start ${node}, or pve-ha-crm on an online node.`),
+    });
+  if (service.state === 'recovery' && mayChoose(ha, service).length === 0) {
+    const reason = `${node} is fenced, and the HA rules allow none of the online nodes.`;
+    return down({
+      reason,
+      isCommon: true,
+      cause: () => reason,
+      remedy: bringBack(`Start ${node}, or change the HA rule or group so that it allows an online node.`),
+    });
+  }
   const { reason = '', fate, to } = predictService(ha, service, [node]);
-  if (fate === 'stops') return down(`Its node ${node} is offline. ${reason}`, bringBack(`Start ${node}.`));
+  if (fate === 'stops')
+    return down({
+      reason: `Its node ${node} is offline. ${reason}`,
+      cause: (guests) => `${node} is offline, and HA cannot recover ${guests} on another node.`,
+      remedy: bringBack(`Start ${node}.`),
+    });
   const target = fate === 'moves' ? ` on ${to.join(' or ')}` : '';
+  const remedy = `HA recovers it${target} about two minutes after the failure, or after quorum has returned. No action is needed.`;
+  if (service.state === 'recovery')
+    return down({
+      reason: `Its node ${node} is fenced, and HA is recovering it.`,
+      cause: (guests) => `${node} is fenced, and HA is recovering ${guests}.`,
+      remedy,
+    });
   // The guests of several failed nodes share one finding, so that the headline names them all.
   const isOnlyFailure = ha.nodes.every(({ name, state }) => name === node || state !== 'offline');
-  return down(
-    `It is waiting for the fencing of ${isOnlyFailure ? node : 'its node'}.`,
-    `HA recovers it${target} about two minutes after the failure, or after quorum has returned. No action is needed.`,
-  );
+  return down({
+    fate: 'awaits-fencing',
+    reason: `It is waiting for the fencing of ${isOnlyFailure ? node : 'its node'}.`,
+    cause: (_guests, nodes) => `${listed(nodes)} ${isOrAre(nodes)} not fenced yet.`,
+    remedy,
+  });
 }
 
 /** After "disarm-ha ignore", the guest may have been migrated by hand to a node that has not reported. */
@@ -67,33 +98,37 @@ function explainWhileDisarmed({ changes, nodes }: Facts, { manager }: HaScene, i
   const hasSilentMember = nodes.some(({ host, state }) => state === 'member' && host?.isLive !== true);
   if (!isSeen || (manager.isIgnoring === true && hasSilentMember)) return { answer: 'unknown', reason };
   const isForChange = changes.some(({ effects }) => effects.includes('ha'));
-  return down(
+  return down({
     reason,
-    isForChange ? 'HA starts it when the running change has ended.' : 'Arm HA, which then starts it.',
-  );
+    cause: () => 'HA is disarmed, so it starts no guest.',
+    remedy: isForChange ? 'HA starts it when the running change has ended.' : 'Arm HA, which then starts it.',
+  });
 }
 
 /** Null for a guest that the finding about frozen guests names. */
 function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
-  if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') return { fault: GUEST_FAILED, reason: '' };
-  if (wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${wanted}".` };
   const live = listLiveNodes(facts);
   const runner = live.find(({ observation }) => valueOf(observation.guests)?.running.includes(sid));
+  const isSeen = live.some(({ name, observation }) => name === service.node && observation.guests.state === 'known');
+  if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') {
+    const isDown = wanted === 'started' && isSeen && runner === undefined;
+    return { fault: GUEST_FAILED, fate: isDown ? 'down' : 'failing', reason: '', isCommon: true };
+  }
+  if (wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${wanted}".` };
   if (runner !== undefined) return { answer: 'yes', reason: `It is running on ${runner.name}.` };
   const deleted = facts.unlisted.find(({ guests }) => valueOf(guests)?.running.includes(sid));
   if (deleted !== undefined)
     return { answer: 'unknown', reason: `It is running on ${hostnameOf(deleted)}, which is no longer a node.` };
-  if (ha.unconfigured.includes(sid))
-    return down(`/etc/pve has no configuration for ${sid}.`, restoreConfiguration(sid));
+  if (ha.unconfigured.includes(sid)) {
+    const reason = `/etc/pve has no configuration for ${sid}.`;
+    return down({ reason, cause: () => reason, remedy: restoreConfiguration(sid) });
+  }
   const node = facts.nodes.find(({ name }) => name === service.node);
   if (node !== undefined && node.state !== 'member' && state === 'freeze') return null;
-  const isSeen = live.some(({ name, observation }) => name === node?.name && observation.guests.state === 'known');
   if (ha.isDisarmed) return explainWhileDisarmed(facts, ha, isSeen);
   if (service.node === null)
-    return ha.hasManager
-      ? { answer: 'unknown', reason: 'HA has yet to take up the request.' }
-      : down('No HA manager has taken up the request.', CHECK_STATUS);
+    return ha.hasManager ? { answer: 'unknown', reason: 'HA has yet to take up the request.' } : NOT_TAKEN_UP;
   if (node?.state !== 'member' || state === 'fence' || state === 'recovery')
     return explainOfflineNode(ha, service, service.node);
   return explainOnMember(ha, service, node.name, isSeen);
@@ -103,33 +138,51 @@ function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcom
 function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: string, isSeen: boolean): Outcome {
   const isConfirmed = ha.manager.services.some((service) => service.sid === sid && service.isRunning);
   const isLrmDead = ha.deadLrms.has(node);
+  const nodes = [node];
   if (!isSeen && isConfirmed && !isLrmDead)
     return { answer: 'yes', reason: `HA reports that it is running on ${node}.` };
   if (!isSeen && (isConfirmed || state === 'freeze'))
     return { answer: 'unknown', reason: `${node} has not reported its guests.` };
   if (isLrmDead)
-    return down(
-      `${state === 'freeze' ? 'It is frozen' : 'It cannot start'} on ${node}, where pve-ha-lrm is not responding.`,
-      `Fix pve-ha-lrm on ${node}.`,
-      node,
-    );
+    return down({
+      reason: `${state === 'freeze' ? 'It is frozen' : 'It cannot start'} on ${node}, where pve-ha-lrm is not responding.`,
+      cause: () => `pve-ha-lrm is not responding on ${node}.`,
+      remedy: `Fix pve-ha-lrm on ${node}.`,
+      nodes,
+    });
   if (state === 'freeze' && ha.manager.maintained?.includes(node) === true)
-    return down(`It is frozen on ${node}.`, `End the maintenance mode of ${node}.`, node);
+    return down({
+      reason: `It is frozen on ${node}.`,
+      cause: (guests) => `HA has frozen ${guests} on ${node}, which is in maintenance mode.`,
+      remedy: `End the maintenance mode of ${node}.`,
+      nodes,
+    });
   if (MOVING.includes(state ?? '')) return { answer: 'unknown', reason: `HA is migrating it from ${node}.` };
   if (isConfirmed)
-    return down(`Its process on ${node} has ended.`, 'HA starts it again. Check its task log if it stays down.', node);
-  if (!ha.hasManager && state !== 'started') return down('No HA manager has taken up the request.', CHECK_STATUS);
+    return down({
+      reason: `Its process on ${node} has ended.`,
+      cause: (guests) => `${guests} stopped on ${node} without a request from HA.`,
+      remedy: 'HA starts it again. Check its task log if it stays down.',
+      nodes,
+    });
+  if (!ha.hasManager && state !== 'started') return NOT_TAKEN_UP;
   const { haStarts } = ha.source.observation;
   const isOverdue =
     haStarts?.state === 'known' && haStarts.value.includes(sid) && haStarts.atMs - haStarts.sinceMs > START_MS;
+  const describeDelay = (guests: string): string =>
+    `HA has been starting ${guests} on ${node} for more than five minutes.`;
   return isOverdue
-    ? down(
-        `HA has been starting it on ${node} for more than five minutes.`,
-        `Check the task log and the storage on ${node}.`,
-        node,
-      )
+    ? down({
+        reason: describeDelay('it'),
+        cause: describeDelay,
+        remedy: `Check the task log and the storage on ${node}.`,
+        nodes,
+      })
     : { answer: 'unknown', reason: `HA is starting it on ${node}.` };
 }
+
+/** These lie in the cluster, and not in the guest or its way to a node. */
+const COMMON_OBSTACLES: readonly Obstacle[] = ['crm', 'group', 'rule'];
 
 /** Null where another result says why HA would not recover the guest. */
 function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
@@ -147,7 +200,7 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Out
       quorate && maintained !== undefined
         ? `End the maintenance mode of another node: "ha-manager crm-command node-maintenance disable ${maintained.name}".`
         : bringBack('Bring the other nodes online, or add a node or a QDevice.');
-    return { fault: NO_NODE_LEFT, reason, remedy };
+    return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }
   const {
     blockedBy = [],
@@ -159,13 +212,23 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Out
   } = predictService(ha, service, [node.name]);
   if (fate === 'moves') return { answer: 'yes', reason: `HA would recover it on ${to.join(' or ')}. ${reason}`.trim() };
   if (fate === 'unknown' && !isAtRisk) return { answer: 'unknown', reason };
-  return { fault: NO_RECOVERY, reason, remedy: allowRecovery(facts, ha, service.sid, obstacle), nodes: blockedBy };
+  return {
+    fault: NO_RECOVERY,
+    fate: 'unprotected',
+    reason,
+    isCommon: obstacle === undefined || COMMON_OBSTACLES.includes(obstacle),
+    remedy: allowRecovery(facts, ha, service.sid, obstacle),
+    nodes: blockedBy,
+  };
 }
 
 const MAX_NAMES = 6;
 
+const nameGuests = (sids: readonly string[]): string =>
+  sids.length > MAX_NAMES ? `${sids.length} HA guests` : listed(sids);
+
 function describeFault(fault: Fault, sids: readonly string[]): { summary: string; sentence: string } {
-  const names = sids.length > MAX_NAMES ? `${sids.length} HA guests` : listed(sids);
+  const names = nameGuests(sids);
   const isOne = sids.length === 1;
   if (fault === GUEST_FAILED) {
     const summary =
@@ -183,6 +246,40 @@ function describeFault(fault: Fault, sids: readonly string[]): { summary: string
     summary: `No failover for ${names}`,
     sentence: `${names} may not be recovered if ${isOne ? 'its node fails' : 'their nodes fail'}`,
   };
+}
+
+function reportFailure(
+  facts: Facts,
+  ha: HaScene,
+  { cause, fault, isCommon = false, nodes = [], reason, remedy }: Failure,
+  services: readonly (PlacedService & { readonly fate: Fate })[],
+): Finding {
+  const sids = services.map(({ sid }) => sid);
+  const owners = [...new Set(services.flatMap(({ node }) => node ?? []))];
+  const { sentence, summary } = describeFault(fault, sids);
+  const evidence = services.slice(0, MAX_NAMES).map(({ node, sid, state }) => ({
+    node: ha.source.name,
+    text: `ha-manager: service ${sid} (${node ?? '---'}, ${state ?? 'queued'})`,
+  }));
+  const logs = listLiveNodes(facts)
+    .filter(({ name }) => fault === GUEST_FAILED && owners.includes(name))
+    .flatMap((node) => quoteLog(node, 'pve-ha-lrm'));
+  return reportFault(fault, {
+    message: `${sentence}.`,
+    detail: sids.length > 1 && !isCommon ? `For each: ${reason}` : reason,
+    ...(cause && { cause: cause(nameGuests(sids), owners) }),
+    summary,
+    nodes,
+    subjects: sids,
+    workloads: services.flatMap(({ fate, node, sid }) =>
+      withFate([sid], fate, fate === 'awaits-fencing' && node !== null ? [node] : undefined),
+    ),
+    evidence: [...evidence, ...logs],
+    remedy:
+      typeof remedy === 'string'
+        ? { text: remedy, command: 'ha-manager status' }
+        : (remedy ?? retryGuests(facts, ha, services)),
+  });
 }
 
 /** Guests with the same outcome share one result. */
@@ -205,35 +302,8 @@ function collect(
     const outcome = same[0]?.outcome;
     if (outcome === undefined) return [];
     if ('answer' in outcome) return answerFor(check, outcome.answer, sids, outcome.reason);
-    const { fault, nodes = [], reason, remedy } = outcome;
-    const { sentence, summary } = describeFault(fault, sids);
-    const evidence = same.slice(0, MAX_NAMES).map(({ service: { node, sid, state } }) => ({
-      node: ha.source.name,
-      text: `ha-manager: service ${sid} (${node ?? '---'}, ${state ?? 'queued'})`,
-    }));
-    const logs = listLiveNodes(facts)
-      .filter(({ name }) => fault === GUEST_FAILED && same.some(({ service }) => service.node === name))
-      .flatMap((node) => quoteLog(node, 'pve-ha-lrm'));
-    const message = `${sentence}. ${sids.length > 1 && /\b[Ii]ts?\b/.test(reason) ? 'For each: ' : ''}${reason}`.trim();
-    return [
-      reportFault(fault, {
-        message,
-        summary,
-        nodes,
-        subjects: sids,
-        evidence: [...evidence, ...logs],
-        remedy:
-          remedy === undefined
-            ? retryGuests(
-                facts,
-                ha,
-                same.map(({ service }) => service),
-              )
-            : typeof remedy === 'string'
-              ? { text: remedy, command: 'ha-manager status' }
-              : remedy,
-      }),
-    ];
+    const failed = same.flatMap(({ outcome: own, service }) => ('fault' in own ? { ...service, fate: own.fate } : []));
+    return [reportFailure(facts, ha, outcome, failed)];
   });
 }
 

@@ -9,10 +9,25 @@ import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault } from '../faults/fault.ts';
 import { endMaintenance, startHaServices, restartLrm, armHa, startManager } from '../faults/proxmox-ha-fixes.ts';
 import { FROZEN_OFFLINE, HA_DISARMED, HA_FROZEN, LRM_DEAD, NO_HA_MANAGER } from '../faults/proxmox-ha.ts';
-import type { Finding } from '../finding.ts';
+import { withFate, type Finding, type WorkloadFate } from '../finding.ts';
 import { frozenOn } from '../../tool-output/proxmox-ha.ts';
+import { valueOf } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { checkGuests } from './proxmox-guests.ts';
+
+/** The HA guests that are known to run. One that is down has a finding of its own. */
+function listUnprotected(facts: Facts, { manager, services }: HaScene, among?: readonly string[]): WorkloadFate[] {
+  const running = new Map(
+    listProxmoxNodes(facts).map(({ name, observation }) => [name, valueOf(observation.guests)?.running]),
+  );
+  const members = facts.nodes.flatMap(({ name, state }) => (state === 'member' ? name : []));
+  const confirmed = new Set(manager.services.flatMap(({ isRunning, sid }) => (isRunning ? sid : [])));
+  const sids = services.flatMap(({ node, sid, wanted }) => {
+    if (wanted !== 'started' || node === null || among?.includes(sid) === false) return [];
+    return (running.get(node)?.includes(sid) ?? (members.includes(node) && confirmed.has(sid))) ? sid : [];
+  });
+  return withFate(sids, 'unprotected');
+}
 
 function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): string {
   const arm = isDisarmed ? ' HA must be armed before it can recover them.' : '';
@@ -34,20 +49,36 @@ function findFrozenGuests(facts: Facts, ha: HaScene, live: readonly LiveNode[]):
       const message = `${frozen} on ${name}, which is ${node.isOn === true ? 'cut off' : 'offline'}: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
       const action = { kind: 'recover-guests', nodeId, name } as const;
       const remedy = { text: describeRecovery(node, isDisarmed), action };
-      return reportFault(FROZEN_OFFLINE, { nodes: [name], subjects: guests, evidence, message, remedy });
+      return reportFault(FROZEN_OFFLINE, {
+        message,
+        cause: `HA does not recover the guests that were frozen when ${name} left the cluster.`,
+        nodes: [name],
+        subjects: guests,
+        workloads: withFate(guests, 'frozen'),
+        evidence,
+        remedy,
+      });
     }
+    const workloads = listUnprotected(facts, ha, guests);
     const host = live.find((candidate) => candidate.nodeId === nodeId);
     const own = host && haOf(host);
     const isWanted = ha.services.some(({ sid, wanted }) => guests.includes(sid) && wanted === 'started');
     if (isWanted && !isDisarmed && own?.runsLrm !== false && manager.maintained?.includes(name) === true) {
       const message = `${frozen}, because ${name} is in maintenance mode.`;
-      return reportFault(HA_FROZEN, { message, nodes: [name], evidence, remedy: endMaintenance(facts, ha, name) });
+      return reportFault(HA_FROZEN, {
+        message,
+        nodes: [name],
+        workloads,
+        evidence,
+        remedy: endMaintenance(facts, ha, name),
+      });
     }
     // A change on Proxmox VE 8 stops the LRM on purpose, and its timer starts it again.
     if (host === undefined || own?.runsLrm !== false || own.hasTimer || isDisarmed) return [];
     return reportFault(HA_FROZEN, {
       message: `${frozen}, because pve-ha-lrm is not running on ${name}.`,
       nodes: [name],
+      workloads,
       evidence: [...evidence, ...quoteLog(host, 'pve-ha-lrm')],
       remedy: startHaServices(facts, [name], 'HA neither starts nor recovers frozen guests.'),
     });
@@ -78,6 +109,7 @@ const reportDisarmed = (facts: Facts, ha: HaScene): Finding =>
   reportFault(HA_DISARMED, {
     message: 'HA is disarmed: it does not fence nodes or recover guests.',
     summary: 'HA is disarmed',
+    workloads: listUnprotected(facts, ha),
     remedy: armHa(facts, ha),
   });
 
@@ -85,6 +117,7 @@ const reportNoManager = (facts: Facts, ha: HaScene): Finding =>
   reportFault(NO_HA_MANAGER, {
     message: 'No HA manager is active, so HA does not start or recover guests.',
     summary: 'No HA manager is active',
+    workloads: listUnprotected(facts, ha),
     evidence: listProxmoxNodes(facts).flatMap((node) => quoteLog(node, 'pve-ha-crm')),
     remedy: startManager(facts, ha),
   });

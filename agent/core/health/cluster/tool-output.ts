@@ -1,5 +1,5 @@
 /** Turns the output of a node's own tools into the evidence of a finding. Pure. */
-import type { Evidence } from '../finding.ts';
+import type { Evidence, Quote } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 
 interface Named {
@@ -13,6 +13,17 @@ export const quoteLog = ({ name, observation }: Named, unit: string): Evidence[]
     node: name,
     text: line.includes(`${unit}.service`) ? line : `${unit}.service: ${line}`,
   }));
+
+/** The last line in the log of a unit that matches. `tool` is the program that writes such lines. */
+export function findQuote(
+  { name, observation }: Named,
+  unit: string,
+  tool: string,
+  pattern: RegExp,
+): Quote | undefined {
+  const text = valueOf(observation.unitLogs)?.[unit]?.findLast((line) => pattern.test(line));
+  return text === undefined ? undefined : { node: name, tool, text };
+}
 
 /** Quotes the status that a node reports about itself while it is not a member. */
 export function quoteOutage(node: Named): Evidence[] {

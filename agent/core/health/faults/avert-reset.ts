@@ -26,7 +26,7 @@ export function markAverting(found: Finding, { cluster, nodes }: Facts): Finding
   const stalled = withEffects(found).flatMap((effect) => (effect.fault === WATCHDOG_STALLED.id ? effect.nodes : []));
   const names = namesOf(nodes.filter(({ name, state }) => stalled.includes(name) && state === 'member'));
   if (names.length === 0) return found;
-  return { ...found, remedy: { ...remedy, text: `${describeUrgency(names)} ${remedy.text}`, averts: 'reset' } };
+  return { ...found, remedy: { ...remedy, text: `${describeUrgency(names)} ${remedy.text}`.trim(), averts: 'reset' } };
 }
 
 /** An LRM reports every few seconds while it has quorum. So a node whose last report the others lack has had a quorum of its own. */

@@ -1,5 +1,4 @@
 /** A cluster with our agent whose /etc/pve has lost all its files. pmxcfs decides that (pmxcfs/emptied-watch.ts). Pure. */
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { agentOf } from '../cluster/nodes.ts';
 import type { Fault } from './fault.ts';
 
@@ -15,14 +14,18 @@ export const TREE_EMPTIED: Fault = {
   severity: 'error',
   impact: 'data',
   explanation: 'The database of /etc/pve was deleted or replaced on all nodes.',
+  fixSummary: '*Repair…* restores the newest backup. See [/etc/pve is empty](recovery.md#etcpve-is-empty).',
   fix: 'repair',
   find: (_hosts, { nodes }) =>
     nodes.some((node) => agentOf(node)?.fileSystem?.emptied !== undefined)
       ? {
-          message:
-            '/etc/pve has lost all its files. Running guests, firewall rules and SSH keys stay as they are until the files are restored.',
+          message: '/etc/pve has lost all its files.',
+          detail: 'Running guests, firewall rules and SSH keys stay as they are until the files are restored.',
           summary: '/etc/pve has lost all its files',
-          remedy: `${USE_REPAIR} By hand: run "${RESTORE_MISSING}" on a node that has a backup. To continue without the files, run "${ACCEPT_EMPTY}".`,
+          remedy: {
+            text: '',
+            byHand: `Run "${RESTORE_MISSING}" on a node that has a backup. To continue without the files, run "${ACCEPT_EMPTY}".`,
+          },
         }
       : [],
 };

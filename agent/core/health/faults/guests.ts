@@ -203,6 +203,8 @@ export const GUEST_FAULTS = onDemand(GUESTS, {
   'backup-failed': {
     needs: ['backups'],
     explanation: 'A backup of Proxmox VE has failed, and no later one has succeeded.',
+    fixSummary:
+      'Read the task log on that node, fix the cause, and run the backup job again. The finding covers the last 35 days.',
     find: findFailedBackups,
   },
   'replication-failed': {
@@ -210,11 +212,14 @@ export const GUEST_FAULTS = onDemand(GUESTS, {
     needs: ['failedReplication'],
     impact: 'redundancy',
     explanation: 'The last run of a replication job of Proxmox VE has failed.',
+    fixSummary:
+      'Check that the target node is reachable and has the same storage with enough free space. Proxmox VE retries within 30 minutes.',
     find: findFailedReplication,
   },
   'vm-cannot-start': {
     severity: 'error',
     explanation: 'The node of a VM lacks its CPU type, firmware or machine type.',
+    fixSummary: 'Change the option that the finding names to a value that the node supports.',
     find(hosts) {
       const lacks = listVmHosts(hosts).flatMap(({ name, support, vms }) => lacksOn(name, support, vms));
       return groupByOption(hosts, lacks.filter(preventsStart), (option) => `cannot start, because of ${option}`);
@@ -222,11 +227,15 @@ export const GUEST_FAULTS = onDemand(GUESTS, {
   },
   'debian-upgrade': {
     explanation: 'A VM will not start on Debian 13, or its hardware will change.',
+    fixSummary:
+      'Change the option that the finding names before you [upgrade to Debian 13](upgrading.md#from-debian-12-to-13).',
     find: findUpgradeRisks,
   },
   'vm-cannot-migrate': {
     severity: 'info',
     explanation: 'Another node lacks the CPU type, firmware or machine type of a VM.',
+    fixSummary:
+      'Change the option that the finding names to a value that all nodes support. A running VM gets it when it is shut down and started again.',
     find(hosts) {
       const lacks = listVmHosts(hosts).flatMap(({ name, support }) =>
         lacksOn(name, support, hosts.filter((other) => other.name !== name).flatMap(vmsOn)),

@@ -1,6 +1,5 @@
 /** Nodes that a repair keeps out of the cluster, because their side of a split brain was discarded. */
 import { listed } from '../../conf/named-node.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { isOrAre } from '../../counted.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { HOLD_FILE } from '../observation/hold.ts';
@@ -27,6 +26,8 @@ export const NODE_HELD: Fault = {
   ],
   explanation:
     'The side of a split brain that was not kept is held out of the cluster. Corosync does not start on these nodes, not even at boot.',
+  fixSummary:
+    'Fix the network, and let *Repair* bring the nodes back. See [Recover from split brain](guides/split-brain.md).',
   find(_hosts, facts) {
     const held = listLiveNodes(facts).flatMap(({ name, observation }) => {
       const hold = valueOf(observation.hold);
@@ -34,10 +35,11 @@ export const NODE_HELD: Fault = {
     });
     return [...Map.groupBy(held, ({ kept }) => kept)].flatMap(([kept, nodes]) =>
       onNodes(nodes, (names) => ({
-        message: `${names} ${isOrAre(nodes.map(({ name }) => name))} held out of the cluster after a split brain.${kept === '' ? '' : ` The data of ${kept} was kept.`}`,
+        message: `${names} ${isOrAre(nodes.map(({ name }) => name))} held out of the cluster after a split brain.`,
+        ...(kept !== '' && { detail: `The data of ${kept} was kept.` }),
         summary: 'Held after a split brain',
         evidence: nodes.map(({ name }) => ({ node: name, text: `${HOLD_FILE} exists.` })),
-        remedy: `The repair looks for the network fault, and lets the held nodes rejoin one at a time. ${USE_REPAIR}`,
+        remedy: 'The repair looks for the network fault, and lets the held nodes rejoin one at a time.',
       })),
     );
   },

@@ -3,7 +3,6 @@
  * with an open watchdog loses its HA lock, and is reset. On any other, HA takes the expired locks after two minutes and starts guests. Pure.
  */
 import { listed } from '../../conf/named-node.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
@@ -90,7 +89,7 @@ function avertDoubleStart(facts: Facts, local: readonly LiveNode[]): Remedy | nu
   const text = [
     services.length > 0 && `Stop these HA services on ${listed(services)} now. That stops no guest.`,
     guests.length > 0 && `The cluster has begun to recover ${copies}, which must stop there first.`,
-    'Then use Repair to end the local mode, which starts HA again.',
+    'A second repair then ends the local mode, and starts HA again.',
   ];
   return {
     text: text.filter((sentence) => sentence !== false).join(' '),
@@ -116,6 +115,8 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     precedesRepair: true,
     explanation:
       'pmxcfs runs in local mode while HA is active. After two to three minutes, that node starts the HA guests of the whole cluster.',
+    fixSummary:
+      'Click *Repair…* at once, or run the commands of the finding. They stop the HA services that would start the guests, and the guests keep running. A guest is stopped only if the cluster has already begun to recover it. A second repair ends the local mode, and starts HA again.',
     find(_hosts, facts) {
       // A reset ends the local mode before any lock has expired.
       const local = listLocalNodes(facts).filter(({ observation }) => findWatchdogStall(observation) === null);
@@ -134,15 +135,18 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     precedesRepair: true,
     explains: [...PMXCFS_EFFECTS, 'tree-stale', 'stopped'],
     explanation: 'pmxcfs runs in local mode on a node, so its changes are not replicated.',
+    fixSummary:
+      "Use *Repair…*, and do so at once if the node has HA guests: its watchdog resets it after a minute. Do not restart pmxcfs by hand, because the local copy of `/etc/pve` could then replace the cluster's.",
     fix: 'repair',
     find(_hosts, facts) {
       const local = listLocalNodes(facts);
       return onNodes(local, (names) => ({
         message: `pmxcfs is running in local mode on ${names}, so /etc/pve is separate from that of the cluster.`,
         evidence: local.map(describeEvidence),
-        remedy:
-          rejoinInTime(facts, local) ??
-          `When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${names}. ${USE_REPAIR}`,
+        remedy: rejoinInTime(facts, local) ?? {
+          text: '',
+          doNot: `When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${names}.`,
+        },
       }));
     },
   },

@@ -1,7 +1,6 @@
 /** The faults of the names that a node needs at its start: its own, and those that corosync.conf has as addresses. Pure. */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { HostFacts } from '../cluster/facts.ts';
 import { valueOf } from '../observation/observation.ts';
 import { namesOf } from '../cluster/hosts.ts';
@@ -35,6 +34,8 @@ export const HOST_RENAMED: Fault = {
     ...PMXCFS_EFFECTS,
   ],
   explanation: 'The host name of a node differs from its name in the cluster, or will after a reboot.',
+  fixSummary:
+    '*Repair…* restores the former host name. To really change the name, [rename the node](guides/rename-node.md) afterwards.',
 };
 
 export const OWN_NAME_FOREIGN: Fault = {
@@ -45,6 +46,8 @@ export const OWN_NAME_FOREIGN: Fault = {
   during: ['host', 'membership'],
   explains: ['members-address'],
   explanation: 'The name of a Proxmox VE node resolves on that node to an address that it does not have.',
+  fixSummary:
+    "*Repair…* corrects the address in `/etc/hosts`. If the other nodes already use the wrong address, it also restarts `pve-cluster` and renews the node's certificate.",
 };
 
 const PROBLEMS = {
@@ -60,6 +63,7 @@ const entriesOf = (problem: Problem): Record<'own' | 'ring', Fault> => ({
     releasedId: problem,
     explains: ['stopped', 'node-absent', `own-name-${PROBLEMS[problem].key}`],
     explanation: `A name that corosync.conf uses as an address ${PROBLEMS[problem].clause} on a node.`,
+    fixSummary: '*Repair…* maps the name to its network address in `/etc/hosts` on that node.',
     fix: 'repair',
   },
   own: {
@@ -69,6 +73,7 @@ const entriesOf = (problem: Problem): Record<'own' | 'ring', Fault> => ({
     severity: 'warning',
     explains: ['no-tree'],
     explanation: `The host name of a Proxmox VE node ${PROBLEMS[problem].clause} there, so pve-cluster cannot start.`,
+    fixSummary: "*Repair…* maps the host name to the node's network address in `/etc/hosts`.",
   },
 });
 
@@ -83,6 +88,7 @@ const NAME_DIFFERS: Fault = {
   ...NAME,
   id: 'name-differs',
   explanation: 'A name that corosync.conf uses as an address resolves differently on two nodes.',
+  fixSummary: '*Repair…* maps the name to the same address in `/etc/hosts` on all nodes.',
   fix: 'repair',
 };
 
@@ -136,7 +142,7 @@ function findDifference(resolvers: readonly Resolver[], name: string): Finding[]
       message: `corosync.conf uses ${name} as an address, but that name resolves differently on ${other.name} than on ${first.name}.`,
       nodes: [first.name, other.name],
       evidence: [quoteLookup(first, name), quoteLookup(other, name)],
-      remedy: `${USE_REPAIR} By hand: map ${name} to the same address in /etc/hosts on all nodes.`,
+      remedy: { text: '', byHand: `Map ${name} to the same address in /etc/hosts on all nodes.` },
     }),
   ];
 }
@@ -152,10 +158,14 @@ export const checkRingNames = (
       const nodes = all.filter((node) => problem !== null && !isReported(node.name, problem));
       if (problem === null || nodes.length === 0) return [];
       return reportFault(ENTRIES[problem].ring, {
-        message: `corosync.conf uses ${name} as an address, but that name ${describeProblem(problem)} on ${listed(namesOf(nodes))}. After a restart, an affected node cannot rejoin the cluster.`,
+        message: `corosync.conf uses ${name} as an address, but that name ${describeProblem(problem)} on ${listed(namesOf(nodes))}.`,
+        detail: 'After a restart, an affected node cannot rejoin the cluster.',
         nodes: namesOf(nodes),
         evidence: nodes.map((node) => quoteLookup(node, name)),
-        remedy: `${USE_REPAIR} By hand: map ${name} to its network address in /etc/hosts on the affected nodes, and start the cluster services where they are not running.`,
+        remedy: {
+          text: '',
+          byHand: `Map ${name} to its network address in /etc/hosts on the affected nodes, and start the cluster services where they are not running.`,
+        },
       });
     }),
     ...findDifference(resolvers, name),

@@ -12,6 +12,7 @@ const unusedName = (problem: Problem): Entry => ({
   releasedId: problem,
   severity: 'info',
   explanation: `The name of a node ${describeProblem(problem)}, but corosync.conf does not use that name.`,
+  fixSummary: '*Repair…* on the finding maps the name to its network address in `/etc/hosts` on the affected nodes.',
   find(hosts, { nodes: all }) {
     const inConf = all.flatMap(({ addresses }) => addresses.map(({ address }) => address));
     const names = inConf.every(isLoopback) ? [] : all.map(({ name }) => name).filter((name) => !inConf.includes(name));
@@ -33,7 +34,8 @@ const unusedName = (problem: Problem): Entry => ({
       return address === undefined ? [] : listHostsSteps(node.name, name, address, node.resolved.get(name) ?? []);
     });
     return {
-      message: `${subject} ${describeProblem(problem)} on ${listed(nodes)}. Cluster membership is not affected, because corosync.conf does not use that name.`,
+      message: `${subject} ${describeProblem(problem)} on ${listed(nodes)}.`,
+      detail: 'Cluster membership is not affected, because corosync.conf does not use that name.',
       nodes,
       evidence: cases.map(({ name, node }) => quoteLookup(node, name)),
       remedy: {
@@ -64,6 +66,7 @@ export const NODE_NAME_FAULTS = onDemand(NAME, {
   'node-name-loopback': unusedName('local-address-loopback'),
   'host-name-address': {
     explanation: 'The host name of a Proxmox VE node resolves to an address that is on several of its interfaces.',
+    fixSummary: 'Assign that address to only one interface.',
     find: (hosts) =>
       withEvidence(hosts, describeRepeatedAddress, (names) => ({
         message: `The host name of ${names} resolves to an address that is on several of its interfaces.`,

@@ -4,12 +4,11 @@ import { lowersVotesItself } from '../cluster/contest.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { describeStray } from '../cluster/identify.ts';
 import { loweredVotes } from '../../quorum/absent-votes.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
 import type { Partition } from '../cluster/partitions.ts';
 import { corosyncMajorOf, managerOfHost, hasAgent } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
-import { adviseOnReturn } from './return-advice.ts';
+import { toReturnRemedy } from './return-advice.ts';
 import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
 
 /** Each partition knows the names of its own members. */
@@ -21,6 +20,14 @@ const namesIn = ({ nodeIds, reporters }: Partition): string[] =>
 
 const reporterOf = ({ reporters: [first] }: Partition): string =>
   first === undefined ? '' : hostnameOf(first.observation);
+
+/** The largest side comes first. */
+function describeSplit(sides: readonly (readonly string[])[]): string {
+  const [main = [], other = []] = sides;
+  return sides.length > 2
+    ? `Split brain: the partitions ${listed(sides.map((names) => `(${names.join(', ')})`))} each have quorum.`
+    : `Split brain: ${listed(other)} ${other.length === 1 ? 'has' : 'have'} quorum separately from ${listed(main)}.`;
+}
 
 const VOTES = { check: 'quorum', needs: ['engine'], severity: 'error', fix: 'repair' } as const;
 
@@ -42,17 +49,20 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     during: 'never',
     explains: ['node-absent'],
     explanation: 'Two partitions each have quorum, so both may start the same workloads and change the same files.',
+    fixSummary: 'Follow [Recover from split brain](guides/split-brain.md).',
     find(_hosts, facts) {
       const quorate = facts.partitions.filter((partition) => partition.quorate);
       if (quorate.length < 2) return [];
-      const sides = quorate.map((partition) => `(${namesIn(partition).join(', ')})`);
       return {
-        message: `Split brain: the partitions ${listed(sides)} each have quorum.`,
+        message: describeSplit(quorate.map(namesIn).sort((a, b) => b.length - a.length)),
         evidence: quorate.map((partition) => ({
           node: reporterOf(partition),
           text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
         })),
-        remedy: `Do not reconnect or restart any node yet: the wrong side's data may win. The repair lets you choose the side to keep, and stops the other one safely. ${USE_REPAIR}`,
+        remedy: {
+          text: 'The repair lets you choose the side to keep, and stops the other one safely.',
+          doNot: "Do not reconnect or restart any node yet: the wrong side's data may win.",
+        },
       };
     },
   },
@@ -63,6 +73,8 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     impact: 'redundancy',
     during: ['files'],
     explanation: 'Some nodes have quorum with a nodelist that lacks the others.',
+    fixSummary:
+      'If the missing nodes were removed on purpose, stop Corosync on them and delete their `corosync.conf`. Otherwise stop Corosync on the nodes with the shortened nodelist, and use *Repair…* to restore the full one.',
     find(_hosts, facts) {
       const quorate = facts.partitions.find((partition) => partition.quorate);
       const names = listOmittedNodes(facts);
@@ -70,7 +82,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
       return {
         message: `The partition (${namesIn(quorate).join(', ')}) has quorum with a nodelist that lacks ${listed(names)}.`,
         evidence: [{ node: reporterOf(quorate), text: `The running nodelist does not have ${listed(names)}.` }],
-        remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise stop Corosync on ${listed(namesIn(quorate))}, so that the repair can restore the full nodelist. ${USE_REPAIR}`,
+        remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise stop Corosync on ${listed(namesIn(quorate))}, so that the repair can restore the full nodelist.`,
       };
     },
   },
@@ -80,6 +92,8 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     impact: 'redundancy',
     explains: ['no-quorum'],
     explanation: 'corosync.conf has no quorum provider, so no votes are counted.',
+    fixSummary:
+      '*Repair…* sets `provider: corosync_votequorum` in the `quorum` section, and restarts Corosync on all nodes.',
     find(all, facts) {
       const hosts = all.filter(
         // Our agent runs no file without a provider, and reports an engine that is down with no votes.
@@ -94,14 +108,19 @@ export const PARTITION_FAULTS: readonly Fault[] = [
         ? 'No votes are counted, so every partition acts as if it had quorum.'
         : `${isProxmoxCluster(facts) ? '/etc/pve' : 'Pacemaker'} never gets quorum.`;
       return {
-        message: `Corosync runs without a quorum provider on ${listed(namesOf(hosts))}. ${effect}`,
+        message: `Corosync runs without a quorum provider on ${listed(namesOf(hosts))}.`,
+        detail: effect,
         severity: isAlone ? 'warning' : 'error',
         summary: 'No quorum provider',
         evidence: hosts.map(({ name }) => ({
           node: name,
           text: 'corosync-quorumtool reports no votes, and votequorum is not loaded.',
         })),
-        remedy: `${USE_REPAIR} By hand: set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.`,
+        remedy: {
+          text: '',
+          byHand:
+            'Set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.',
+        },
       };
     },
   },
@@ -113,6 +132,8 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     impact: 'redundancy',
     during: ['membership'],
     explanation: 'An administrator has lowered the expected votes, so a minority of the nodes has quorum.',
+    fixSummary:
+      'Do not start or reconnect the other nodes yet. First open *Repair…* and choose the side to keep. Then start them one at a time, only with a working network to the running nodes. See [Bring the other nodes back](guides/lost-quorum.md#bring-the-other-nodes-back).',
     find: (_hosts, { cluster: { contest }, partitions }) =>
       partitions.flatMap((partition) => {
         const status = partition.reporters[0]?.status;
@@ -127,7 +148,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
           remedy:
             contest === undefined
               ? 'These nodes are a majority, so the others can return at any time. The expected votes then rise again.'
-              : adviseOnReturn(contest),
+              : toReturnRemedy(contest),
         };
       }),
   },
@@ -139,6 +160,8 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     explains: ['node-absent'],
     isLasting: true,
     explanation: 'A node of the nodelist was reinstalled or separated, or has joined another cluster.',
+    fixSummary:
+      '*Repair…* either brings the node back with its node ID or removes it. See [A rebuilt node](recovery.md#a-rebuilt-node).',
     find: (_hosts, { nodes }) =>
       nodes.flatMap(({ name, role, stray }) => {
         if (stray === undefined || role === undefined || role === 'unknown') return [];
@@ -153,7 +176,10 @@ export const PARTITION_FAULTS: readonly Fault[] = [
           message: `${name} is listed as a node and is reachable, but ${describeStray(role, stray)}.`,
           nodes: [name],
           evidence: [{ node: hostnameOf(observation), text }],
-          remedy: `${stopHa}The repair can bring ${name} back with its node ID, or remove it. ${USE_REPAIR} By hand: remove ${name} from this cluster, and join it again.`,
+          remedy: {
+            text: `${stopHa}The repair can bring ${name} back with its node ID, or remove it.`,
+            byHand: `Remove ${name} from this cluster, and join it again.`,
+          },
         };
       }),
   },

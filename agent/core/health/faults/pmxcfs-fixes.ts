@@ -3,7 +3,6 @@
  * the node. So each known obstacle to its start is removed first. Pure.
  */
 import { plainAddress, specialOf } from '../../conf/address.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
@@ -87,7 +86,10 @@ export function restartPveCluster(
 export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'observation' | 'state'>): Remedy {
   const { name, observation, state } = node;
   if (state !== 'member' || runsDaemon(observation, 'corosync') !== true)
-    return { text: `A start of pve-cluster also starts Corosync, whose configuration may be outdated. ${USE_REPAIR}` };
+    return {
+      text: '',
+      doNot: 'Do not start pve-cluster by hand: that also starts Corosync, whose configuration may be outdated.',
+    };
   if (valueOf(observation.proxmoxHa)?.isWatchdogArmed === true)
     return restartPveCluster(
       facts,
@@ -95,7 +97,8 @@ export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'obs
       `Start pve-cluster on ${name}. The reset comes a minute after it has stopped.`,
     );
   return {
-    text: `${USE_REPAIR} By hand: check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,
+    text: '',
+    byHand: `Check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,
   };
 }
 

@@ -42,8 +42,11 @@ const confirmEnd = (names: readonly string[]): string =>
 /** Null unless HA could start guests twice, because a node is in local mode. */
 function waitForLocalNodes(facts: Facts): Remedy | null {
   const names = listLocalNodes(facts).map(({ name }) => name);
-  const text = `Do not start the HA services while pmxcfs is running in local mode on ${listed(names)}. Repair starts the HA manager when it ends the local mode.`;
-  return names.length === 0 ? null : { text };
+  if (names.length === 0) return null;
+  return {
+    text: 'The repair starts the HA manager when it ends the local mode.',
+    doNot: `Do not start the HA services while pmxcfs is running in local mode on ${listed(names)}.`,
+  };
 }
 
 export function startHaServices(facts: Facts, names: readonly string[], text: string): Remedy {
@@ -54,9 +57,12 @@ export function startHaServices(facts: Facts, names: readonly string[], text: st
   return { text, steps: nodes.flatMap(listStartSteps), confirmation: confirmEnd(nodes.map(({ name }) => name)) };
 }
 
+const DO_NOT_KILL = 'Do not kill the process, because the watchdog would reset the node.';
+
 /** The stop command waits for an hour for a process that is suspended (stop_wait_time in Service/pve_ha_lrm.pm). */
 export const restartLrm = (node: string): Remedy => ({
-  text: `Check the log of pve-ha-lrm on ${node} for a hung task or storage. Do not kill the process, because the watchdog would reset the node. Guests keep running during a restart.`,
+  text: `Check the log of pve-ha-lrm on ${node} for a hung task or storage. Guests keep running during a restart.`,
+  doNot: DO_NOT_KILL,
   command: 'journalctl -b -u pve-ha-lrm -n 20',
   steps: [
     { node, title: 'Resume pve-ha-lrm if it is suspended', command: 'systemctl kill --signal=CONT pve-ha-lrm' },
@@ -66,7 +72,8 @@ export const restartLrm = (node: string): Remedy => ({
 
 /** A CRM that hangs keeps its lock and its watchdog, so no other one takes over before its node is reset. */
 const restartCrm = (node: string): Remedy => ({
-  text: `pve-ha-crm is running on ${node}, but has stopped writing its status. If it hangs, the watchdog resets ${node} a minute after its last round. Do not kill the process. Guests keep running during a restart.`,
+  text: `pve-ha-crm is running on ${node}, but has stopped writing its status. If it hangs, the watchdog resets ${node} a minute after its last round. Guests keep running during a restart.`,
+  doNot: DO_NOT_KILL,
   command: 'journalctl -b -u pve-ha-crm -n 20',
   steps: [
     { node, title: 'Resume pve-ha-crm if it is suspended', command: 'systemctl kill --signal=CONT pve-ha-crm' },

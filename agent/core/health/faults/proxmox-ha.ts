@@ -16,6 +16,8 @@ export const GUEST_FAILED: Fault = {
   releasedId: 'ha-failed',
   during: 'never',
   explanation: 'The HA of Proxmox VE could not start or stop a guest, and has put it into the error state.',
+  fixSummary:
+    "Find the cause in the guest's task log, and correct it. *Repair…* then disables the guest in HA and requests its former state again, which clears the error.",
 };
 
 export const GUEST_DOWN: Fault = {
@@ -24,6 +26,8 @@ export const GUEST_DOWN: Fault = {
   releasedId: 'ha-not-running',
   during: ['restart'],
   explanation: 'An HA guest of Proxmox VE should be running, but no online node runs it.',
+  fixSummary:
+    "The finding gives the reason. If the guest's node has just failed, HA recovers the guest after about two minutes by itself.",
 };
 
 export const FROZEN_OFFLINE: Fault = {
@@ -32,6 +36,8 @@ export const FROZEN_OFFLINE: Fault = {
   releasedId: 'ha-frozen',
   isLasting: true,
   explanation: 'HA guests are frozen on a node that is offline. HA does not recover them until that node returns.',
+  fixSummary:
+    'Start the node. If you cannot, make sure that it is powered off, and [recover the guests](ha-and-fencing.md#recover-frozen-guests).',
 };
 
 export const HA_FROZEN: Fault = {
@@ -40,6 +46,7 @@ export const HA_FROZEN: Fault = {
   isLasting: true,
   explains: ['guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
   explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
+  fixSummary: '*Repair…* starts the HA services on the node of these guests, or ends its maintenance mode.',
 };
 
 export const LRM_DEAD: Fault = {
@@ -51,6 +58,8 @@ export const LRM_DEAD: Fault = {
   explains: ['watchdog-stalled', 'guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
   explanation:
     'pve-ha-lrm is stopped or silent on an online node. HA still assigns guests to it, which then do not start.',
+  fixSummary:
+    '*Repair…* starts or restarts `pve-ha-lrm`. Never kill that process, because the watchdog would then reset the node.',
 };
 
 export const NO_HA_MANAGER: Fault = {
@@ -58,6 +67,8 @@ export const NO_HA_MANAGER: Fault = {
   id: 'no-ha-manager',
   during: ['ha', 'restart'],
   explanation: 'No pve-ha-crm is acting as the HA manager.',
+  fixSummary:
+    "If the manager's node has just failed, wait two minutes for another node to take over. Otherwise *Repair…* starts or restarts `pve-ha-crm`.",
 };
 
 export const HA_DISARMED: Fault = {
@@ -67,6 +78,8 @@ export const HA_DISARMED: Fault = {
   impact: 'off',
   during: ['ha'],
   explanation: 'The HA of Proxmox VE is disarmed. It neither fences nodes nor recovers guests.',
+  fixSummary:
+    'When the maintenance is finished, click *Repair…* on the finding to arm HA. First make sure that every offline node is powered off.',
 };
 
 export const NO_RECOVERY: Fault = {
@@ -75,6 +88,8 @@ export const NO_RECOVERY: Fault = {
   during: ['ha', 'restart', 'membership'],
   explanation:
     'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
+  fixSummary:
+    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or start the HA services on the other nodes.',
 };
 
 export const NO_NODE_LEFT: Fault = {
@@ -82,6 +97,7 @@ export const NO_NODE_LEFT: Fault = {
   id: 'no-node-left',
   isInHeadline: true,
   explanation: 'The failure of a node with HA guests would leave no quorum, or no node that can take them.',
+  fixSummary: 'Bring the other nodes online or end their maintenance mode, or add a node or a QDevice.',
 };
 
 const NO_WATCHDOG_MUX: Fault = {
@@ -91,6 +107,8 @@ const NO_WATCHDOG_MUX: Fault = {
   severity: 'error',
   during: ['ha', 'restart'],
   explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
+  fixSummary:
+    '*Repair…* starts `watchdog-mux`. If it fails again, check the watchdog module in `/etc/default/pve-ha-manager`.',
   find(_hosts, facts) {
     const nodes = listProxmoxNodes(facts);
     const hasGuests = nodes.some((node) => Object.keys(haOf(node)?.requested ?? {}).length > 0);

@@ -6,7 +6,7 @@ import type { Facts } from '../cluster/facts.ts';
 import { listReplicating } from '../cluster/guest-owners.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { isBooting, lacksDirectory } from '../cluster/proxmox-node.ts';
-import { quoteLog } from '../cluster/tool-output.ts';
+import { findQuote, quoteLog } from '../cluster/tool-output.ts';
 import type { Remedy } from '../finding.ts';
 import { isQuorateHost } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -17,10 +17,8 @@ import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 /** The words of SQLite, and of bdb_backend_load_index in src/pmxcfs/database.c. A full or read-only disk has others. */
 const DAMAGE = /file is not a database|disk image is malformed|DB load failed/;
 
-const hasDamagedDatabase = ({ observation: { pmxcfs, unitLogs, units } }: LiveNode): boolean =>
-  pmxcfs.state === 'absent' &&
-  valueOf(units)?.['pve-cluster']?.state !== 'inactive' &&
-  valueOf(unitLogs)?.['pve-cluster']?.some((line) => DAMAGE.test(line)) === true;
+const hasFailedStart = ({ observation: { pmxcfs, units } }: LiveNode): boolean =>
+  pmxcfs.state === 'absent' && valueOf(units)?.['pve-cluster']?.state !== 'inactive';
 
 /** A new database imports /etc/corosync/corosync.conf. It has the fewest changes, so the cluster's copy replaces it (main in pmxcfs.c). */
 function replaceDatabase(facts: Facts, { name: node, observation }: LiveNode): Remedy {
@@ -54,15 +52,22 @@ const DATABASE_DAMAGED: Fault = {
   precedesRepair: true,
   explains: ['no-tree', ...PMXCFS_EFFECTS],
   explanation: 'pve-cluster does not start on a node, because its config.db is damaged.',
+  fixSummary:
+    '*Repair…* moves the damaged database aside, and the node fetches `/etc/pve` from the others. If no node has a working database, restore one from a backup.',
   find: (_hosts, facts) =>
     listProxmoxNodes(facts)
-      .filter(hasDamagedDatabase)
-      .map((node) => ({
-        message: `pve-cluster cannot start on ${node.name}, because its database is damaged.`,
-        nodes: [node.name],
-        evidence: quoteLog(node, 'pve-cluster'),
-        remedy: replaceDatabase(facts, node),
-      })),
+      .filter(hasFailedStart)
+      .flatMap((node) => {
+        const quote = findQuote(node, 'pve-cluster', 'pmxcfs', DAMAGE);
+        if (quote === undefined) return [];
+        return {
+          message: `pve-cluster cannot start on ${node.name}, because its database is damaged.`,
+          nodes: [node.name],
+          evidence: quoteLog(node, 'pve-cluster'),
+          quote,
+          remedy: replaceDatabase(facts, node),
+        };
+      }),
 };
 
 const DIRECTORY_MISSING: Fault = {
@@ -75,6 +80,8 @@ const DIRECTORY_MISSING: Fault = {
   explains: ['login-failed', 'lrm-dead', 'no-recovery'],
   allowsChanges: true,
   explanation: 'The directory of a Proxmox VE node in /etc/pve/nodes was deleted.',
+  fixSummary:
+    "*Repair…* creates the directory again with `pvecm updatecerts`. Restore the configuration files of the node's guests from a backup.",
   find: (_hosts, facts) =>
     listReplicating(facts)
       .filter(({ observation }) => lacksDirectory(observation))
@@ -107,6 +114,7 @@ const API_STOPPED: Fault = {
   impact: 'redundancy',
   during: ['membership', 'restart', 'host', 'update'],
   explanation: 'pvedaemon, pveproxy or pvestatd is not running on a Proxmox VE node.',
+  fixSummary: '*Repair…* starts the service and enables it at boot. Running guests are not affected.',
   find: (_hosts, facts) =>
     listReplicating(facts).flatMap((node) => {
       const { name, observation } = node;

@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { Contest } from '../cluster/contest.ts';
+import type { Remedy } from '../finding.ts';
 
 /** Two nodes that meet each other before they meet the running ones may have a quorum of their own. */
 export const describeSafeOrder = ({ others, quorate }: Pick<Contest, 'others' | 'quorate'>): string =>
@@ -9,19 +10,31 @@ export const describeSafeOrder = ({ others, quorate }: Pick<Contest, 'others' | 
     ? `start ${listed(others)} only when its network to ${listed(quorate)} works`
     : `start the nodes one at a time, only with a working network to ${listed(quorate)}, and check that each has joined`;
 
-const CHOOSE_SIDE = 'open "Repair…" in the app and choose the side to keep';
-
-export function adviseOnReturn(contest: Contest): string {
+/** `choose`: how the reader gets to the choice of the side, as an imperative. */
+function advise(contest: Contest, choose: string): Pick<Remedy, 'doNot' | 'text'> {
   const { kind, manager, others, quorate } = contest;
-  if (kind === 'split-brain') return `Do not reconnect or restart any node yet. First ${CHOOSE_SIDE}.`;
+  if (kind === 'split-brain') return { doNot: 'Do not reconnect or restart any node yet.', text: `First ${choose}.` };
   if (contest.isProtected)
-    return `The data of ${listed(quorate)} is protected. The repair lets the held nodes rejoin. ${USE_REPAIR}`;
-  const wait = `Do not start or reconnect ${listed(others)} yet`;
-  if (kind === 'forked-nodelist') return `${wait}: the nodelist must be restored first. ${USE_REPAIR}`;
+    return { text: `The data of ${listed(quorate)} is protected. The repair lets the held nodes rejoin.` };
+  const doNot = `Do not start or reconnect ${listed(others)} yet.`;
+  if (kind === 'forked-nodelist') return { doNot, text: 'The repair must restore the nodelist first.' };
   // Corosync alone has no data that a node could overwrite.
-  if (manager === 'plain') return `Quorum is forced, so ${describeSafeOrder(contest)}.`;
+  if (manager === 'plain') return { text: `Quorum is forced, so ${describeSafeOrder(contest)}.` };
   const prefer = manager === 'agent' ? `, or run "pmxcfs prefer" on ${quorate[0]}` : '';
-  return `${wait}. First protect the data of ${listed(quorate)}: ${CHOOSE_SIDE}${prefer}. Then ${describeSafeOrder(contest)}.`;
+  return {
+    doNot,
+    text: `First protect the data of ${listed(quorate)}: ${choose}${prefer}. Then ${describeSafeOrder(contest)}.`,
+  };
+}
+
+export const toReturnRemedy = (contest: Contest): Pick<Remedy, 'doNot' | 'text'> =>
+  advise(contest, 'choose the side to keep in the repair');
+
+/** For a refusal or a report, which has no button beside it. */
+export function adviseOnReturn(contest: Contest): string {
+  const { doNot, text } = advise(contest, 'open "Repair…" in the app and choose the side to keep');
+  const hasNoChoice = contest.kind === 'forked-nodelist' || (contest.kind === 'forced-quorum' && contest.isProtected);
+  return [doNot ?? [], text, hasNoChoice ? USE_REPAIR : []].flat().join(' ');
 }
 
 /** The fix of an incident follows from its log alone. It waits too, unless the incident is over. */

@@ -1,6 +1,5 @@
 /** Decides which copy of a guest or resource must stop when it runs in two partitions. Repair keeps the same partition by default. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { findCurrentOwners } from '../cluster/guest-owners.ts';
@@ -47,7 +46,7 @@ export function stopCopiesOutside(facts: Facts, starts: readonly Pick<Placement,
   // HA would start a stopped copy again, and a Pacemaker with quorum would fence the other side before it stops.
   if (facts.partitions.filter(({ quorate }) => quorate).length > 1)
     return {
-      text: `Two copies can corrupt shared data. The repair stops those on the side that you do not keep. ${USE_REPAIR}`,
+      text: 'Two copies can corrupt shared data. The repair stops those on the side that you do not keep.',
     };
   const [best] = rankPartitions(facts.partitions.flatMap(({ reporters }) => reporters));
   if (best?.quorate !== true || best.isFork) return null;

@@ -17,5 +17,5 @@ export function listSetupGaps({ checks, isQuorate, resources }: Setup, { nodes }
   if (resources.length === 0 || !isQuorate || nodes.some(({ state }) => state === 'absent')) return [];
   return checks
     .filter(({ id, state }) => state !== 'pass' && !OBSERVED.includes(id))
-    .map(({ detail }) => finding('ha-lacks', 'warning', `The HA setup is incomplete. ${detail}`));
+    .map(({ detail }) => finding('ha-lacks', 'warning', 'The HA setup is incomplete.', { detail }));
 }
