@@ -3,6 +3,7 @@
  * state and what it says; the first failure ends the procedure and the rest are marked as skipped.
  */
 import { messageOf } from './result.ts';
+import { withFullStop } from './typography.ts';
 
 type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped';
 
@@ -148,7 +149,7 @@ export class Procedure {
 }
 
 /** With a full stop, because another sentence follows. */
-export const fullSentence = (error: unknown): string => messageOf(error).replace(/(?<![.!?])$/, '.');
+export const fullSentence = (error: unknown): string => withFullStop(messageOf(error));
 
 export interface Clock {
   /** Milliseconds since 1970. It jumps when somebody sets the clock: it tells people when, and measures nothing. */

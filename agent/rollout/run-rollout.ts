@@ -5,6 +5,7 @@ import type { EngineStatus } from '../core/engine/engine.ts';
 import { listed } from '../core/conf/named-node.ts';
 import { hasOrHave } from '../core/counted.ts';
 import { evidenceTimeouts } from '../core/health/baseline/timeouts.ts';
+import { withFullStop } from '../core/typography.ts';
 import type { Login } from '../os/login.ts';
 import { messageOf } from '../core/result.ts';
 import type { Node } from '../node/node.ts';
@@ -119,7 +120,7 @@ export async function runRollout(
     procedure.end();
     const { undo } = (await findRollout(node.tree, rollout.id).catch(() => null)) ?? rollout;
     if (undo === null) throw error;
-    const reason = messageOf(error).replace(/[.!?]?$/, '.');
+    const reason = withFullStop(messageOf(error));
     const words = await procedure.rollBack(back, async (say) => {
       const recorded = await untilRolledBack(node, rollout.id);
       const outcome = (await verifyRollback?.(recorded)) ?? recorded;

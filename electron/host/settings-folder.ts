@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import { readFileOrNull, replaceFile } from '../../agent/os/durable-file.ts';
 import type { HostAddress } from './api.ts';
 import type { SavedMark } from './cluster-marks.ts';
@@ -66,7 +67,7 @@ function takeOver(from: string, to: string): string[] {
     try {
       work();
     } catch (error) {
-      warnings.push(`${join(from, name)} could not be migrated to ${to}: ${reasonOf(error).replace(/\.$/, '')}.`);
+      warnings.push(`${join(from, name)} could not be migrated to ${to}: ${withoutFullStop(reasonOf(error))}.`);
     }
   };
   const once: Once = (name, entries, take) => {

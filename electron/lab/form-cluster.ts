@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../agent/core/result.ts';
 import { allowanceMs } from '../../agent/core/engine/allowance.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../host/agent/client.ts';
@@ -229,7 +230,7 @@ function whyNotReady(report: NodeReport, expected: Expectation): string | null {
   if (expected.mount && fileSystem.mount.kind === 'none')
     return `its /etc/pve is not mounted: ${fileSystem.mount.reason}`;
   if (fileSystem.writability.kind === 'read-only')
-    return `its /etc/pve is read-only: ${fileSystem.writability.reason.replace(/\.$/, '')}`;
+    return `its /etc/pve is read-only: ${withoutFullStop(fileSystem.writability.reason)}`;
   return fileSystem.synced ? null : 'its /etc/pve is not in sync yet';
 }
 

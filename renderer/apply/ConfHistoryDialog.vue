@@ -2,6 +2,7 @@
 import { History } from '@lucide/vue';
 import { ref, shallowRef } from 'vue';
 import { nameFormerVersion, nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -94,8 +95,7 @@ const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undef
         </button>
         <div v-if="chosen === entry.id" class="more">
           <p v-if="entry.outcome !== 'confirmed'">
-            {{ nameVersionFirst(entry.version) }} was {{ outcomeOf(entry).words }}:
-            {{ entry.reason.replace(/\.$/, '') }}.
+            {{ nameVersionFirst(entry.version) }} was {{ outcomeOf(entry).words }}: {{ withoutFullStop(entry.reason) }}.
           </p>
           <p v-if="entry.incomplete !== undefined">{{ entry.incomplete }}</p>
           <ul v-if="entry.changes.length > 1">

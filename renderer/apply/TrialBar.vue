@@ -2,6 +2,7 @@
 import { computed, shallowRef, watch } from 'vue';
 import { nameFormerVersion, nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { Loss } from '../../agent/core/health/baseline/compare.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useNow } from '../design/environment.ts';
@@ -23,7 +24,7 @@ const now = useNow();
 const story = computed(() => trialStory(cluster, trial, now.value, fleet.clusters.length > 1 ? cluster.name : null));
 const changes = computed(() => {
   const [first = '', ...more] = trial.changes;
-  return more.length === 0 ? first : `${first.replace(/\.$/, '')}, and ${count(more.length, 'more change')}.`;
+  return more.length === 0 ? first : `${withoutFullStop(first)}, and ${count(more.length, 'more change')}.`;
 });
 const appliedBy = computed(() =>
   trial.author.endsWith(`@${trial.leader}`) ? trial.author : `${trial.author} on ${trial.leader}`,

@@ -3,6 +3,7 @@ import { changesBetween, sentenceOf, type Change } from '../../agent/core/conf/d
 import { parse, type Diagnostic } from '../../agent/core/conf/index.ts';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import { nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 
 type Ended = Pick<EndedApply, 'after' | 'before' | 'incomplete' | 'outcome' | 'reason' | 'version'>;
@@ -40,7 +41,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
 
   const undone = isRestored && last.incomplete === undefined ? 'rolled back' : 'not kept';
   const ended = `${nameVersionFirst(version)} was ${outcome === 'refused' ? 'refused' : undone}`;
-  const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
+  const said = `${ended}: ${withoutFullStop(reason)}.`;
   if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
   if (UNCONFIRMED.test(reason))
     return { version, sentence: `${ended} because it was not confirmed in time.`, diagnostics: [] };

@@ -1,4 +1,5 @@
 /** Says why an action on a guest is disabled, and names the remedy. The guest's node reports what it would refuse. Pure. */
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { Capabilities, ClusterView, GuestView } from '../../electron/host/api.ts';
 import { runs } from '../words/guest-facts.ts';
 
@@ -21,7 +22,7 @@ export const READ_ONLY = 'The cluster is read-only. Restore quorum first.';
 export function whyNot(place: Limits, guest: GuestView, action: Action, subject = ''): string | null {
   const { detail, haState, lock, node, obstacles, state } = guest;
   if (state === 'unknown')
-    return `The state of this guest is unknown${detail === null ? '' : `: ${detail.replace(/\.$/, '')}`}. Wait until ${node} reports it.`;
+    return `The state of this guest is unknown${detail === null ? '' : `: ${withoutFullStop(detail)}`}. Wait until ${node} reports it.`;
   if (place.writability === 'read-only' && !WITHOUT_QUORUM.includes(action)) return READ_ONLY;
   const isHardware = HARDWARE.includes(action);
   if (obstacles !== undefined)

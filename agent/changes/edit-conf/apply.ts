@@ -7,6 +7,7 @@ import { listed } from '../../core/conf/named-node.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
 import { quote } from '../../core/shell-word.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { needsQDeviceVote, runPreflight } from '../../core/health/baseline/preflight.ts';
 import { changesQDevice } from '../../core/health/baseline/promises.ts';
@@ -156,7 +157,7 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const ownRefusal = method === 'reload' ? whyLeftBehind(present, after, status) : null;
   for (const { name, nodeId } of inRing) {
     const refusal = answers.get(nodeId)?.refusal ?? (nodeId === status.localNode ? ownRefusal : null);
-    if (refusal !== null) throw new RefusedByNode(`${name}: ${refusal.replace(/\.$/, '')}`);
+    if (refusal !== null) throw new RefusedByNode(`${name}: ${withoutFullStop(refusal)}`);
   }
   const silent = asked
     .filter(({ nodeId }) => !answers.has(nodeId))
@@ -172,7 +173,7 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
     // The bundled engine has no client to restart.
     needsQDeviceVote: status.engine === 'corosync' && needsQDeviceVote(status),
   });
-  if (!preflight.ok) throw new RefusedByNode(preflight.error.replace(/\.$/, ''));
+  if (!preflight.ok) throw new RefusedByNode(withoutFullStop(preflight.error));
   const older = inRing.filter(({ nodeId }) => facts.get(nodeId)?.answersHealth !== true).map(({ name }) => name);
   const staleClients =
     status.engine === 'corosync' && older.length > 0 && changesQDevice(present, after)

@@ -4,6 +4,7 @@
  */
 import { networkOf } from '../../core/conf/index.ts';
 import { reached } from '../../core/firewall/rules/reaches.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import type { Node } from '../../node/node.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
@@ -37,7 +38,7 @@ export async function answerReach(
   if (!found.ok) throw new Error(found.error);
   const { action, by, sentence } = found.value;
   const doubt =
-    refusal === null || files.length > 0 ? '' : ` But ${name} has older rules: ${refusal.reason.replace(/\.$/, '')}.`;
+    refusal === null || files.length > 0 ? '' : ` But ${name} has older rules: ${withoutFullStop(refusal.reason)}.`;
   return {
     action,
     sentence: `${sentence}${doubt}`,

@@ -3,6 +3,7 @@ import { networkOf } from '../../core/conf/index.ts';
 import { CLUSTER_FILE, diagnoseFirewall, guestFile, guestOfFile } from '../../core/firewall/conf/index.ts';
 import { planGuest } from '../../core/firewall/guests/plan.ts';
 import { guestReached } from '../../core/firewall/guests/reaches.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import { allCards } from '../../guests/firewall/cards.ts';
 import { digestOf } from '../../guests/firewall/digest.ts';
 import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
@@ -79,7 +80,7 @@ export async function answerOfGuest(
   const { action, by, sentence } = found.value;
   const report = (await publishedBy(tree, guest.node)).firewalls?.[vmid];
   const isLoaded = report?.files === digestOf(texts) && report.refusal === null;
-  const reason = report?.refusal ? `: ${refusalWords(report.refusal).replace(/\.$/, '')}` : '';
+  const reason = report?.refusal ? `: ${withoutFullStop(refusalWords(report.refusal))}` : '';
   const doubt =
     plan.value === 'off' || edited.length > 0 || isLoaded
       ? ''

@@ -1,5 +1,6 @@
 /** Sets up watchdog fencing in an order in which Pacemaker never finds sbd missing, or slower than it waits for. */
 import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { withFullStop } from '../../core/typography.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 import type { Say } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
@@ -57,7 +58,7 @@ async function restartInTurn(nodes: readonly ReachedNode[], author: string, say:
     }
   } catch (error) {
     const paused = 'HA stays in maintenance mode: run "pvecm ha resume" when every node is back.';
-    throw new Error(`${messageOf(error).replace(/\.?$/, '.')} ${paused}`, { cause: error });
+    throw new Error(`${withFullStop(messageOf(error))} ${paused}`, { cause: error });
   }
   await setProperty('maintenance-mode', before);
 }

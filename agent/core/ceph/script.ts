@@ -5,6 +5,7 @@
 import type * as z from 'zod/mini';
 import { messageOf } from '../result.ts';
 import { quoteAll } from '../shell-word.ts';
+import { withFullStop } from '../typography.ts';
 
 /** Runs a POSIX script as root on a node, and resolves to its standard output. */
 export type RootShell = (script: string) => Promise<string>;
@@ -159,7 +160,7 @@ export async function orUnknown<Facts>(work: () => Promise<CephAnswer<Facts>>): 
   try {
     return await work();
   } catch (error) {
-    const words = messageOf(error).replace(/\.?$/, '.');
+    const words = withFullStop(messageOf(error));
     return { kind: 'unknown', reason: error instanceof NoAnswer ? words : `The node could not be queried: ${words}` };
   }
 }

@@ -1,4 +1,5 @@
 /** Runs each quick fix through the guards of an edit, so that no button leads to a file that an apply would refuse. Pure. */
+import { withFullStop } from '../typography.ts';
 import { findEngineErrors, findNewError } from './diagnose.ts';
 import { applyEdits, withoutVersion } from './edits.ts';
 import type { ConfFacts } from './facts.ts';
@@ -31,7 +32,7 @@ export function createFixGuard(text: string, facts: ConfFacts) {
   return <Found extends Pick<Diagnostic, 'fix' | 'why'>>(found: Found): Found => {
     const harm = found.fix && findHarm(applyEdits(text, found.fix.edits));
     if (harm === null) return found;
-    const why = `${found.why} No quick fix is offered, because it would cause this: ${harm.replace(/\.?$/, '.')}`;
+    const why = `${found.why} No quick fix is offered, because it would cause this: ${withFullStop(harm)}`;
     return { ...found, fix: null, why };
   };
 }

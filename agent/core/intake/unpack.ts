@@ -4,6 +4,7 @@
  */
 import { createTarDecoder } from 'modern-tar';
 import { messageOf } from '../result.ts';
+import { withoutFullStop } from '../typography.ts';
 import { chunksOf, type Chunks } from './gunzip.ts';
 import { KERNEL_TABLES, HEAD_BYTES, kindOf, MAX_FILES } from './packing.ts';
 
@@ -356,5 +357,5 @@ export class Unpacker {
 /** The errors of the system and the browser say what is wrong. Those of the libraries name their own functions. */
 export function damaged(error: unknown): string {
   const isOfSystem = error instanceof DOMException || (error instanceof Error && 'syscall' in error);
-  return `cannot be read: ${isOfSystem ? messageOf(error).replace(/\.$/, '') : 'it is truncated or damaged'}.`;
+  return `cannot be read: ${isOfSystem ? withoutFullStop(messageOf(error)) : 'it is truncated or damaged'}.`;
 }

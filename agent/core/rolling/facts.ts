@@ -6,6 +6,7 @@ import type { Checkup } from '../health/full-check/checkup.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
 import type { NodeWork } from '../may-stop/gates/list.ts';
 import { err, type Result } from '../result.ts';
+import { withoutFullStop } from '../typography.ts';
 import type { StandbyForecast } from './ha-forecast.ts';
 
 export interface SeenNode {
@@ -163,7 +164,7 @@ export const guestName = ({ kind, name, vmid }: Pick<SeenGuest, 'kind' | 'name' 
   `${kind === 'vm' ? 'VM' : 'CT'} ${vmid}${name === null ? '' : ` (${name})`}`;
 
 /** Ends a clause of another program with a full stop. */
-export const sentence = (text: string): string => `${text.trim().replace(/\.$/, '')}.`;
+export const sentence = (text: string): string => `${withoutFullStop(text.trim())}.`;
 
 /** Looks answers up, and collects the questions that have none. A decision is valid only when no question is open. */
 export class Inquiry {

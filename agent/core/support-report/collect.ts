@@ -9,6 +9,7 @@ import type { LogSource, NodeLogs } from '../incidents/nodes/read-nodes.ts';
 import { KNOWN_PROGRAMS } from '../incidents/signs/read-sign.ts';
 import { OWN_PREFIX } from '../incidents/signs/ringmaster.ts';
 import { messageOf } from '../result.ts';
+import { withoutFullStop } from '../typography.ts';
 import { visibleLine } from '../visible-text.ts';
 import { packed, type PackedFile } from './archive.ts';
 import { readNodeFiles } from './node-files.ts';
@@ -124,12 +125,12 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   const gaps: string[] = [];
   // The check-up measures disks and clocks, so nothing else may load the nodes meanwhile.
   const checkup = await request.checkUp().catch((error: unknown) => {
-    gaps.push(`The health check results are missing (${messageOf(error).replace(/\.$/, '')}).`);
+    gaps.push(`The health check results are missing (${withoutFullStop(messageOf(error))}).`);
     return { findings: request.knownFindings };
   });
   const [capture, logs, nodes] = await Promise.all([
     request.capture?.().catch((error: unknown) => {
-      gaps.push(`The capture is missing (${messageOf(error).replace(/\.$/, '')}).`);
+      gaps.push(`The capture is missing (${withoutFullStop(messageOf(error))}).`);
     }),
     readNodeLogs(sources, sinceMs),
     Promise.all(sources.map((source) => readNodeFiles(source, mark))),

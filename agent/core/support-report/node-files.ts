@@ -6,6 +6,7 @@ import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';
 import { quote } from '../shell-word.ts';
 import { REMOVED } from '../incidents/lines/secrets.ts';
+import { withoutFullStop } from '../typography.ts';
 
 /** Patterns of the shell, by the words that name them when they are missing. */
 const FILES: Readonly<Record<string, string>> = {
@@ -122,7 +123,7 @@ ${printing(below('/etc/pve/', TREE_FILES), mark)}`,
   } catch (error) {
     const what = files.size === 0 ? 'its files are' : 'some of its command output is';
     missing.push(
-      `${node} is not responding, so ${what} missing: ${messageOf(error).replace(/\.$/, '') || 'its response is invalid'}.`,
+      `${node} is not responding, so ${what} missing: ${withoutFullStop(messageOf(error)) || 'its response is invalid'}.`,
     );
   }
   return { node, files, missing };

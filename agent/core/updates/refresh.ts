@@ -1,5 +1,6 @@
 /** Fetches the package lists of a node. No package changes. */
 import { err, ok, type Result } from '../result.ts';
+import { withoutFullStop } from '../typography.ts';
 import { answersOf, APT_TROUBLES, errorsIn, MANAGER_SHELL, saidTo, scriptOf } from './node-shell.ts';
 
 /**
@@ -35,7 +36,7 @@ export interface Refreshed {
 }
 
 export function readRefresh(stdout: string): Result<Refreshed, string> {
-  const failed = (why: string) => err(`The package lists were not refreshed: ${why.replace(/\.$/, '')}.`);
+  const failed = (why: string) => err(`The package lists were not refreshed: ${withoutFullStop(why)}.`);
   const said = saidTo(answersOf(stdout), 'refresh');
   if (!said.ok) return failed(said.error);
   const [manager, ...lines] = said.value.text.split('\n');

@@ -3,6 +3,7 @@
  * the server decides the version and the rights for each client. The nodes need only a shell, so older agents take part too.
  */
 import { randomUUID } from 'node:crypto';
+import { withFullStop } from '../../core/typography.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { quote } from '../../core/shell-word.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
@@ -170,7 +171,7 @@ export async function withNfsCause(
   for (const { path, ...rest } of await storagesOf(ports.tree).catch(() => [])) {
     if (path === null || !error.message.includes(`${path}/`)) continue;
     const why = await whyNoAccess(ports, { ...rest, path }, [ports.node], [content]);
-    if (why !== null) return new Error(`${error.message.replace(/\.?$/, '.')} Cause: ${why}`, { cause: error });
+    if (why !== null) return new Error(`${withFullStop(error.message)} Cause: ${why}`, { cause: error });
   }
   return error;
 }

@@ -15,6 +15,7 @@ import {
   type VmSupport,
 } from '../../core/tool-output/vm-support.ts';
 import { listed } from '../../core/conf/named-node.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
@@ -100,7 +101,7 @@ export const notesOfOthers = ({ others }: ClusterSupport, needs: VmNeeds): strin
   );
 
 export const refusalOf = ({ option, reason, remedy }: Lack): string =>
-  `${option}: ${reason}. ${remedy.replace(/\.$/, '')}`;
+  `${option}: ${reason}. ${withoutFullStop(remedy)}`;
 
 /** Throws a sentence when this node cannot start a machine with the options in `set`. Returns sentences about other nodes. Pure. */
 export function checkSupport(cluster: ClusterSupport, set: ReadonlyMap<string, string>): string[] {

@@ -8,6 +8,7 @@ import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { createBirpc } from 'birpc';
 import { isInNetwork } from '../../core/conf/datacenter.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import { mustSucceed, startBound } from '../../os/bound-program.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { jsonLines } from '../../os/json-lines.ts';
@@ -204,7 +205,7 @@ export class Peers {
     const ban = hintAtBan(reason);
     if (ban !== null) throw new Unreachable(node, `${reason}. ${ban}`);
     if (!KEYS_REFUSED.test(reason)) throw new Unreachable(node, reason);
-    throw new Unreachable(node, `${reason.replace(/\.$/, '')}. Run "pvecm updatecerts" on ${node} and on this node`);
+    throw new Unreachable(node, `${withoutFullStop(reason)}. Run "pvecm updatecerts" on ${node} and on this node`);
   }
 }
 

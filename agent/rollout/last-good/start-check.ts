@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import type { EngineKind } from '../../core/conf/engines.ts';
 import { findEngineErrors } from '../../core/conf/index.ts';
 import { engineSettings } from '../../core/engine/settings.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
@@ -38,7 +39,7 @@ export async function startFault(layout: NodeLayout, text: string, engine: Engin
 const cannot = (reason: string, line: number | null = null): Fault => ({
   kind: 'cannot-start',
   line,
-  reason: reason.replace(/\.$/, ''),
+  reason: withoutFullStop(reason),
 });
 
 function keyFault(layout: NodeLayout, text: string): Fault | null {

@@ -4,6 +4,7 @@ import { isOrAre } from '../../../agent/core/counted.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { nameVersionFirst } from '../../../agent/core/conf/version-words.ts';
 import { describeLosses } from '../../../agent/core/health/baseline/compare.ts';
+import { withFullStop } from '../../../agent/core/typography.ts';
 import type { ApplyCheck, ClusterMember, EndedApply } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Operations } from '../operations.ts';
@@ -76,7 +77,7 @@ function describeRollback(
   { reason, version }: Pick<EndedApply, 'reason' | 'version'>,
   check: ApplyCheck | null,
 ): string {
-  const why = reason.replace(/\.?$/, '.');
+  const why = withFullStop(reason);
   if (check === null) return `${nameVersionFirst(version)} was rolled back: ${why}`;
   const losses = check.comparison?.losses ?? [];
   return losses.length === 0

@@ -1,4 +1,5 @@
 /** Asks a cluster over SSH: one member after the other, until one answers. */
+import { withFullStop } from '../../../agent/core/typography.ts';
 import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import { runReading } from '../command-scope.ts';
@@ -31,7 +32,7 @@ export async function askMembers<T>(
       if (answer !== null) return answer;
       nothing = answer;
     } catch (error) {
-      reasons.push(`${member.name}: ${messageOf(error).replace(/\.?$/, '.')}`);
+      reasons.push(`${member.name}: ${withFullStop(messageOf(error))}`);
     }
   }
   if (reasons.length > 0 || nothing === undefined) throw new Error(`No node responded. ${reasons.join(' ')}`);

@@ -13,6 +13,7 @@ import {
 import { fitQuorum } from '../../../agent/core/conf/fit-quorum.ts';
 import { suggestNode } from '../../../agent/core/conf/node-edits.ts';
 import { withSetting } from '../../../agent/core/conf/setting-edits.ts';
+import { withoutFullStop } from '../../../agent/core/typography.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';
@@ -133,7 +134,7 @@ defineExpose({ show, showProblem });
       <IconButton label="Undo" :icon="Undo2" :disabled="!undoable.undo" data-testid="form-undo" @click="emit('undo')" />
       <IconButton label="Redo" :icon="Redo2" :disabled="!undoable.redo" data-testid="form-redo" @click="emit('redo')" />
     </div>
-    <Banner v-if="refusal !== null" tone="bad">Not changed: {{ refusal.replace(/\.$/, '') }}.</Banner>
+    <Banner v-if="refusal !== null" tone="bad">Not changed: {{ withoutFullStop(refusal) }}.</Banner>
     <div v-if="placed.others.length > 0" class="card whole" data-testid="form-problems">
       <ProblemList
         :problems="placed.others"

@@ -2,6 +2,7 @@
  * Validates a corosync.conf against the hosts of its cluster. The editor, the plan of an apply and each node's own check run these
  * rules, so all of them say the same.
  */
+import { withoutFullStop } from '../../typography.ts';
 import { collector } from '../diagnose.ts';
 import { model } from '../model.ts';
 import { exceeded } from '../rules/limits.ts';
@@ -48,4 +49,4 @@ export function findLoadFaults(text: string, cluster: KnownCluster, restarts: bo
 
 /** An error as one sentence of a refusal, with what is known about the right value. */
 export const refusalOf = ({ line, message, why }: Diagnostic): string =>
-  `${message} ${why.replace(/\.$/, '')} (line ${line})`;
+  `${message} ${withoutFullStop(why)} (line ${line})`;

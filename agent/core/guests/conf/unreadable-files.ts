@@ -2,6 +2,7 @@
 import { DATACENTER_FILE, datacenterValue } from '../../conf/datacenter.ts';
 import { guestOfPath, nextIdRange } from '../../conf/guest-numbers.ts';
 import { CLUSTER_FILE, diagnoseFirewall, kindOfFile } from '../../firewall/conf/index.ts';
+import { withoutFullStop } from '../../typography.ts';
 import { guestsOfPool, readJobs } from './backup-jobs.ts';
 import { readCalendarEvent } from './calendar-event.ts';
 import { readGuest } from './guest-conf.ts';
@@ -27,7 +28,7 @@ export function faultsOfFile(path: string, text: string, behind: string): string
     );
     return wrong === undefined
       ? []
-      : [`the file cannot take effect because of line ${wrong.line}: ${wrong.message.replace(/\.$/, '')}`];
+      : [`the file cannot take effect because of line ${wrong.line}: ${withoutFullStop(wrong.message)}`];
   }
   // A line may hold a password, and findings go into the report for support.
   const lines = guestOfPath(path) === null ? [] : readGuest(text).unread.map((line) => line.replace(/ \(.*/s, ''));

@@ -1,5 +1,6 @@
 /** The list of gates. may-stop, the plan of a rolling run and the run itself all ask and judge by it. */
 import { messageOf } from '../../result.ts';
+import { withoutFullStop } from '../../typography.ts';
 import { fact } from '../reasons.ts';
 import { backups } from './backups.ts';
 import { ceph } from './ceph.ts';
@@ -50,7 +51,7 @@ export async function askWork(
     try {
       told[id] = await gate.ask({ node, others, isProxmox });
     } catch (error) {
-      failures.set(id, messageOf(error).replace(/\.$/, ''));
+      failures.set(id, withoutFullStop(messageOf(error)));
     }
   };
   await Promise.all(asked.map((id) => ask(id, GATES[id])));

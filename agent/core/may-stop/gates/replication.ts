@@ -1,5 +1,6 @@
 /** No replication of Proxmox VE runs from the node or to it, and the last run of each has succeeded. */
 import { messageOf } from '../../result.ts';
+import { withoutFullStop } from '../../typography.ts';
 import { costs, fact, prevents } from '../reasons.ts';
 import type { Gate, GateFinding } from './gate.ts';
 import { tasksOn, type Replication } from './proxmox-tasks.ts';
@@ -47,7 +48,7 @@ export const replication: Gate<Around> = {
         return (await tasksOn(source)).replications.filter(({ to }) => to === node.name);
       } catch (error) {
         doubts.push(
-          `The state of the replication jobs on ${source.name} is unknown: ${messageOf(error).replace(/\.$/, '')}.`,
+          `The state of the replication jobs on ${source.name} is unknown: ${withoutFullStop(messageOf(error))}.`,
         );
         return [];
       }

@@ -9,6 +9,7 @@ import { isQuorateHost, listMemberIds, runsCorosync } from '../../../../agent/co
 import { statusOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/tool-output/pve-database.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
+import { withFullStop } from '../../../../agent/core/typography.ts';
 import type { ClusterMember } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import { clusterTextOf, diskTextOf, runningKeysWithSecret, type HostReading } from '../../read-host/host-reading.ts';
@@ -182,7 +183,7 @@ export function finishChange(
       const procedure = new Procedure(STEPS, { signal, onStep: (state) => step({ ...state, where: name, hostId }) });
       const found = await procedure.step('check', () =>
         runReading(() => checkReturn(context, clusterId, member)).catch((error: unknown) => {
-          const reason = error instanceof Error ? error.message.replace(/\.?$/, '.') : '';
+          const reason = error instanceof Error ? withFullStop(error.message) : '';
           throw new Error(`${reason} Nothing was changed. ${USE_REPAIR}`, { cause: error });
         }),
       );

@@ -1,5 +1,6 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withoutFullStop } from '../../../../agent/core/typography.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { author } from '../../author.ts';
@@ -77,7 +78,7 @@ async function followTrial(
             state: 'done',
             result: `The new rules are kept on ${describeReach(context.fleet, clusterId)}. Confirmed by ${by}.`,
           }
-        : { state: 'cancelled', error: `The previous rules were restored on all nodes: ${reason.replace(/\.$/, '')}.` },
+        : { state: 'cancelled', error: `The previous rules were restored on all nodes: ${withoutFullStop(reason)}.` },
     );
     return;
   }

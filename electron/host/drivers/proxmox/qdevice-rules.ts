@@ -2,6 +2,7 @@
 import { cmapOf, model, parse } from '../../../../agent/core/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { counted, hasOrHave, isOrAre } from '../../../../agent/core/counted.ts';
+import { withoutFullStop } from '../../../../agent/core/typography.ts';
 import { describeBan } from '../../../../agent/os/ssh-ban.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
@@ -112,7 +113,7 @@ export interface ProbeResult {
 }
 
 const describeFailures = (failures: readonly ProbeResult[]): string =>
-  listed(failures.map(({ node, result }) => `${node} (${result.replace(/\.$/, '')})`));
+  listed(failures.map(({ node, result }) => `${node} (${withoutFullStop(result)})`));
 
 /** Before corosync-qnetd runs, a refused connection shows that the packets get through. */
 export function checkQnetdPort(address: string, probes: readonly ProbeResult[], isRunning: boolean): Check {

@@ -1,5 +1,6 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
 import { textOf, type Answers, type Question } from '../../../../../agent/core/tool-output/sections.ts';
+import { withoutFullStop } from '../../../../../agent/core/typography.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
 import { err, ok, type Result } from '../../../../../agent/core/result.ts';
 import type { SeenNode } from '../../../../../agent/core/rolling/facts.ts';
@@ -54,7 +55,7 @@ export function readNode(name: string, answers: Answers, asked: readonly Questio
   if (open !== undefined) {
     const answer = answers.get(open.name);
     const why = answer?.kind === 'said' ? answer.text.trim().split('\n').at(-1) || 'it failed' : 'no response';
-    return err(`${name} did not report its ${open.name}: ${visibleLine(why).slice(0, 300).replace(/\.$/, '')}.`);
+    return err(`${name} did not report its ${open.name}: ${withoutFullStop(visibleLine(why).slice(0, 300))}.`);
   }
   const text = (question: string): string => textOf(answers, question)?.trim() ?? '';
   const marks = text('marks').split('\n');

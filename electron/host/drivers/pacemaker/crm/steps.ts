@@ -1,6 +1,7 @@
 /** The steps that a join and a removal with crmsh share. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
+import { withoutFullStop } from '../../../../../agent/core/typography.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { HostAction, HostStep } from '../../adopted/membership/procedure.ts';
 import type { Login } from '../../adopted/membership/ssh-trust.ts';
@@ -43,7 +44,7 @@ echo "$code"`;
     const error = messages.slice(messages.findLastIndex((line) => line.startsWith('ERROR: '))).join(' ');
     const reason =
       code === '124' ? `It did not finish within ${timeoutS} s` : error.slice(0, 500) || `exit code ${code}`;
-    throw new Error(`crm failed on ${host.name}: ${reason.replace(/\.$/, '')}. See /var/log/crmsh/crmsh.log there.`);
+    throw new Error(`crm failed on ${host.name}: ${withoutFullStop(reason)}. See /var/log/crmsh/crmsh.log there.`);
   },
 });
 

@@ -1,6 +1,7 @@
 /** Steps that several procedures for pcs have. */
 import { messageOf } from '../../../../../agent/core/result.ts';
 import { quoteAll } from '../../../../../agent/core/shell-word.ts';
+import { withFullStop } from '../../../../../agent/core/typography.ts';
 import { PCS_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
@@ -49,7 +50,7 @@ export const withAdvice = (action: HostAction, advice: string): HostAction => ({
   ...action,
   run: (context) =>
     action.run(context).catch((error: unknown) => {
-      throw new Error(`${messageOf(error).replace(/\.?$/, '.')} ${advice}`, { cause: error });
+      throw new Error(`${withFullStop(messageOf(error))} ${advice}`, { cause: error });
     }),
 });
 
