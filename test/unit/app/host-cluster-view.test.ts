@@ -177,7 +177,7 @@ describe('the picture of a cluster', () => {
     const silent = witness({ local: 1, state: { kind: 'down', reason: trouble.reason } });
     const seen = view({ ...silent, report: { ...silent.report, trouble } }, witness({ local: 2, ring: [2, 3] }));
     assert.deepEqual(seen.members[0]?.status, {
-      state: 'stopped',
+      state: 'offline',
       sinceMs: 1400,
       why: 'The program pmxcfs does not answer; it was paused.',
     });

@@ -127,7 +127,8 @@ function assess(type: ClusterType, state: (id: number) => NodeState): readonly F
 const findAll = (type: ClusterType, state: (id: number) => NodeState): readonly Finding[] =>
   printedFindings(assess(type, state));
 
-const adviceOf = ({ remedy }: Finding): string => `${remedy?.text ?? ''} ${remedy?.command ?? ''}`;
+const adviceOf = ({ remedy }: Finding): string =>
+  [remedy?.text, remedy?.byHand, remedy?.doNot, remedy?.command].join(' ');
 
 function findAdvice(type: ClusterType, state: keyof typeof STATES, id: string): string {
   const found = findAll(type, STATES[state]).filter((finding) => finding.id === id);
@@ -219,8 +220,11 @@ test('a node that was off during an apply gets the file by the tool of its clust
 });
 
 test('a changed address leads to the repair, and not to a start of the node', () => {
-  assert.match(findAdvice('proxmox', 'a changed address', 'address'), /"Repair…".*then on every other node/);
-  assert.match(findAdvice('pcs', 'a changed address', 'address'), /"Repair…".*restart Corosync on all/);
+  assert.match(
+    findAdvice('proxmox', 'a changed address', 'address'),
+    /needs the new address.*then on every other node/,
+  );
+  assert.match(findAdvice('pcs', 'a changed address', 'address'), /needs the new address.*restart Corosync on all/);
   assert.match(listRefusals('proxmox', MOVED, [1, 2]).join(), /address of an offline node \(db3\).*"Repair…"/);
   const stranded = findAll('proxmox', STATES['a changed address, corrected on the others']).find(
     ({ id }) => id === 'stranded',
@@ -229,14 +233,11 @@ test('a changed address leads to the repair, and not to a start of the node', ()
   assert.equal(stranded?.remedy?.action, undefined);
 });
 
-test('a finding that the repair cures advises the repair, and has no other button', () => {
+test('a finding that the repair cures has no other button', () => {
   const findings = ALL_TYPES.flatMap((type) => Object.values(STATES).flatMap((state) => assess(type, state)));
   const cured = findings.filter(({ fix }) => fix === 'repair');
   assert.ok(new Set(cured.map(({ id }) => id)).size >= 6);
-  for (const { id, remedy } of cured) {
-    assert.match(remedy?.text ?? '', /"Repair…"/, id);
-    assert.equal(remedy?.action, undefined, id);
-  }
+  for (const { id, remedy } of cured) assert.equal(remedy?.action, undefined, id);
 });
 
 test('a stopped node is told to start Pacemaker too, where the others run it', () => {
@@ -249,7 +250,11 @@ test('lost quorum leads to the repair, and names the native command with its con
     NO_QUORUM_FOR_TREE,
     /"Repair…".*If you are sure that they are powered off, you can restore quorum with "pvecm expected/,
   );
-  assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
+  assert.match(
+    findAdvice('pcs', 'stopped', 'no-quorum'),
+    /If you are sure that .* powered off.*"corosync-quorumtool -e/,
+  );
+  assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /^Restore the connection.*Do not force quorum/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Choose "Repair…"/);
 });

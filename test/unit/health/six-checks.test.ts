@@ -35,11 +35,11 @@ test('no check passes while no node responds', () => {
   assert.deepEqual(new Set(checks.map(({ answer }) => answer)), new Set(['unknown']));
 });
 
-test('a stopped Corosync is one finding, with the offline node as its effect', () => {
+test('a stopped Corosync is one finding, with the stopped node as its effect', () => {
   const running = [1, 2].map((local) => ({ ...pacemaker(), quorum: partition([1, 2], 3, local) }));
   const { findings, health } = assess([...running, STOPPED]);
   const [cause = assert.fail(), ...others] = findings.filter(({ check }) => check === 'quorum');
-  assert.deepEqual([cause.id, listEffects(cause), others], ['stopped', ['db3 is offline.'], []]);
+  assert.deepEqual([cause.id, listEffects(cause), others], ['stopped', ['db3 is stopped.'], []]);
   assert.ok(answersOf(health.checks, 'quorum').includes('no db3'));
   assert.ok(answersOf(health.checks, 'quorum').includes('yes db1,db2'));
 });

@@ -1,18 +1,15 @@
 /** The first check: one partition has quorum, with all its nodes and links. The cluster engines answer it. */
-import { isOrAre } from '../../counted.ts';
 import { listed } from '../../conf/named-node.ts';
-import { describeQuorumRecovery, USE_DIAGNOSIS, USE_REPAIR } from '../../conf/repair-advice.ts';
-import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
+import type { Facts, NodeFacts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
-import { quoteOutage } from '../cluster/tool-output.ts';
 import { linkSubject, LINK_FAULTS } from '../faults/links.ts';
 import { listToolPaths, describeUnnamedNodes, describeDisconnections } from '../faults/partial-capture.ts';
-import { explainSplit } from '../link-causes/explain-link.ts';
+import { NODE_ABSENT, probeNodes, showVotes } from './absent-nodes.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
-import type { Evidence, Finding, Severity } from '../finding.ts';
+import type { Finding, Remedy } from '../finding.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 
 const SYMPTOM = { check: 'quorum', needs: ['engine'], isInHeadline: true } as const;
@@ -23,6 +20,8 @@ const NO_QUORUM: Fault = {
   severity: 'error',
   impact: 'service',
   explanation: 'Too few nodes reach each other. /etc/pve is read-only, and HA does not start anything.',
+  fixSummary:
+    'Bring the other nodes back. Force quorum only if you are sure that they are powered off. Follow [Recover from lost quorum](guides/lost-quorum.md).',
   fix: 'repair',
 };
 
@@ -33,14 +32,8 @@ const RESET_COMING: Fault = {
   impact: 'reset',
   explanation:
     'A node with an armed watchdog has lost quorum. The watchdog resets it, so that HA can recover its workloads.',
-};
-
-const NODE_ABSENT: Fault = {
-  ...SYMPTOM,
-  id: 'node-absent',
-  severity: 'warning',
-  impact: 'redundancy',
-  explanation: 'A node of the nodelist is not a member of the cluster.',
+  fixSummary:
+    "Restore the node's connection to the others before the countdown ends. Force quorum on it only if you are sure that all other nodes are powered off, because they may otherwise start the same workloads.",
 };
 
 const QDEVICE_NO_VOTE: Fault = {
@@ -51,6 +44,8 @@ const QDEVICE_NO_VOTE: Fault = {
   severity: 'warning',
   impact: 'redundancy',
   explanation: 'The QDevice is configured, but does not vote.',
+  fixSummary:
+    '*Repair…* starts the QDevice client or server if it is stopped, and replaces certificates that do not match. Also check that the nodes can reach the server on TCP port 5403.',
   fix: 'repair',
 };
 
@@ -77,26 +72,64 @@ function checkQDevice(facts: Facts): Finding[] {
   const remedy =
     !isOurs && lacking.some(({ client }) => client === 'none')
       ? {
-          text: `corosync-qdevice is stopped, or has exited because of an invalid configuration or certificate. ${USE_REPAIR}`,
+          text: 'corosync-qdevice is stopped, or has exited because of an invalid configuration or certificate.',
           command: 'journalctl -b -u corosync-qdevice -n 20',
         }
       : {
-          text: `The QDevice server may be stopped or unreachable, or may reject the nodes. ${USE_REPAIR}`,
+          text: 'The QDevice server may be stopped or unreachable, or may reject the nodes.',
           command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
         };
   const message = `The QDevice ${witness.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
   return [reportFault(QDEVICE_NO_VOTE, { message, nodes: names, subjects: ['QDevice'], evidence, remedy })];
 }
 
-const showVotes = ({ quorum: { expectedVotes, quorum, totalVotes }, reporter }: Facts['cluster']): Evidence[] => [
-  { node: reporter.name, text: `The cluster has ${totalVotes} of ${expectedVotes} votes, and quorum needs ${quorum}.` },
-];
+const responds = ({ hasReported, isOn }: NodeFacts): boolean => hasReported === true || isOn === true;
 
-function checkVotes({ cluster, nodes }: Facts): Finding[] {
-  const { hasFiles, quorum, writeFault } = cluster;
-  if (quorum.quorate || writeFault !== undefined || isQuorumUnknown({ cluster, nodes })) return [];
-  const details = { evidence: showVotes(cluster), remedy: describeQuorumRecovery(hasFiles) };
+/** The absent nodes that may be powered off. Empty where forcing quorum is unsafe anyway, because another partition runs. */
+function listMaybeOff({ cluster: { nodes, quorum } }: Facts): string[] {
+  const absent = nodes.filter(({ state }) => state === 'absent');
+  const isRunning = ({ status: { state } }: NodeFacts): boolean => state === 'cut-off';
+  return quorum.quorate || absent.some(isRunning) ? [] : namesOf(absent.filter((node) => !responds(node)));
+}
+
+function adviseOnQuorum(facts: Facts): Remedy {
+  const { hasFiles, nodes } = facts.cluster;
+  const off = listMaybeOff(facts);
+  if (nodes.some(({ status }) => status.state === 'cut-off'))
+    return {
+      text: 'Restore the connection between the nodes.',
+      doNot:
+        'Do not force quorum while nodes are running in another partition, because both sides could then run the same workloads.',
+    };
+  // A node that responds can give its vote, which is better than any force.
+  const canReturn = off.length === 0 || nodes.some((node) => node.state === 'absent' && responds(node));
+  return {
+    text: canReturn
+      ? 'Bring the other nodes back into the cluster.'
+      : `Bring ${listed(off)} back, or force quorum if you are sure that ${off.length === 1 ? 'it is' : 'they are'} powered off.`,
+    byHand: `If you are sure that the other nodes are powered off, you can restore quorum with "${hasFiles ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`,
+  };
+}
+
+function checkVotes(facts: Facts): Finding[] {
+  const { cluster } = facts;
+  if (cluster.quorum.quorate || cluster.writeFault !== undefined || isQuorumUnknown(facts)) return [];
+  const details = { evidence: showVotes(cluster), remedy: adviseOnQuorum(facts) };
   return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details })];
+}
+
+function adviseOnReset(facts: Facts): Remedy {
+  const off = listMaybeOff(facts);
+  if (off.length === 0)
+    return {
+      text: 'Restoring the connection to the other nodes in time averts the reset.',
+      doNot: 'Do not force quorum there: the other nodes may then start the same workloads.',
+    };
+  const they = off.length === 1 ? 'it is' : 'they are';
+  return {
+    text: `Only quorum averts the reset. Bring ${listed(off)} back in time, or force quorum if you are sure that ${they} powered off.`,
+    doNot: `Do not force quorum if ${listed(off)} may still be running: both sides could then run the same workloads.`,
+  };
 }
 
 function checkWatchdogs(facts: Facts): Finding[] {
@@ -105,72 +138,13 @@ function checkWatchdogs(facts: Facts): Finding[] {
   const nodes = namesOf(
     facts.cluster.nodes.filter(({ name, resetsAtMs }) => resetsAtMs !== undefined && !stalled.includes(name)),
   );
+  if (nodes.length === 0) return [];
   const fate =
     nodes.length === 1
       ? 'has no quorum, so its watchdog will reset it'
       : 'have no quorum, so their watchdogs will reset them';
-  const remedy =
-    'Restoring the connection to the other nodes in time averts the reset. Do not force quorum there: the other nodes may then start the same workloads.';
-  return nodes.length === 0 ? [] : [reportFault(RESET_COMING, { message: `${listed(nodes)} ${fate}.`, nodes, remedy })];
-}
-
-const CUT_OFF = {
-  fix: 'diagnosis',
-  remedy: `Its cluster engine is running, so check the cluster network. ${USE_DIAGNOSIS}`,
-} as const;
-
-function checkNodes(facts: Facts): ReturnType<Probe> {
-  const { cluster, nodes } = facts;
-  const classify = ({ inStandby, isChanging, isOff, isOn, nodeId, state }: NodeFacts) => {
-    if (state !== 'absent') return 'member';
-    if (isOff === true) return 'marked';
-    if (inStandby === true || isChanging === true) return 'planned';
-    return nodes.some((node) => node.nodeId === nodeId && node.role === 'unknown') ? 'unknown' : isOn ? 'on' : 'off';
-  };
-  const {
-    marked = [],
-    member = [],
-    off = [],
-    on = [],
-    planned = [],
-    unknown = [],
-  } = Object.groupBy(cluster.nodes, classify);
-  // Each reachable node may have a cause of its own.
-  const groups = [...on.map(({ name }) => [name]), namesOf(off)].filter(({ length }) => length > 0);
-  const remedy = {
-    text: 'Check that the host is powered on, and check its logs.',
-    ...(isAgentCluster(facts) && { command: 'pvecm explain' }),
-  };
-  const isCutOff = (wanted: string): boolean =>
-    nodes.some(
-      ({ name, nodeId }) =>
-        name === wanted && facts.partitions.slice(1).some(({ nodeIds }) => nodeIds.includes(nodeId)),
-    );
-  const report = (names: readonly string[], severity: Severity): Finding => {
-    const cause = names.every(isCutOff) ? explainSplit(facts, names) : null;
-    return reportFault(NODE_ABSENT, {
-      message: `${listed(names)} ${isOrAre(names)} ${names.every(isCutOff) ? 'cut off from the other nodes' : 'offline'}.`,
-      severity,
-      nodes: names,
-      evidence: [
-        ...showVotes(cluster),
-        ...(cause?.evidence ?? []),
-        ...listLiveNodes(facts)
-          .filter(({ name }) => names.includes(name))
-          .flatMap(quoteOutage),
-      ],
-      ...(names.every(isCutOff) ? CUT_OFF : { remedy }),
-      ...(cause && { remedy: cause.remedy }),
-    });
-  };
-  return [
-    ...answerFor('quorum', 'yes', namesOf(member)),
-    ...answerFor('quorum', 'off', namesOf(planned), `The node is in ${nameStandby(cluster)}, or is being changed.`),
-    ...answerFor('quorum', 'off', namesOf(marked), 'The node is off on purpose.'),
-    ...answerFor('quorum', 'unknown', namesOf(unknown), 'The node has not reported its state.'),
-    ...groups.map((names) => report(names, 'warning')),
-    ...(planned.length === 0 ? [] : [report(namesOf(planned), 'info')]),
-  ];
+  const message = `${listed(nodes)} ${fate}.`;
+  return [reportFault(RESET_COMING, { message, nodes, resets: nodes, remedy: adviseOnReset(facts) })];
 }
 
 /** A partial capture knows only the links that corosync-cfgtool has listed. */
@@ -183,7 +157,7 @@ function checkPartialCapture(facts: Facts, links: readonly number[]): ReturnType
   return [
     ...describeUnnamedNodes(facts).map((found) => reportFault(NODE_ABSENT, found)),
     ...describeDisconnections(facts).flatMap(({ link, ...found }) =>
-      linkDown.map((fault) => reportFault(fault, { ...found, subjects: [linkSubject(link)] })),
+      linkDown.map((fault) => reportFault(fault, { ...found, links: [link], subjects: [linkSubject(link)] })),
     ),
     ...answerFor('quorum', 'yes', up.map(linkSubject)),
     ...answerFor('quorum', 'unknown', unknown.map(linkSubject), 'The files do not show that this link works.'),
@@ -196,7 +170,7 @@ export const probeQuorum: Probe = (facts) => {
     ...checkVotes(facts),
     ...checkQDevice(facts),
     ...checkWatchdogs(facts),
-    ...checkNodes(facts),
+    ...probeNodes(facts),
     // faults/links.ts reports the links that are down.
     ...(facts.cluster.isPartial
       ? checkPartialCapture(facts, [...links])

@@ -17,6 +17,7 @@ import { probePcsd } from './pcsd.ts';
 import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
 import { deferAdvice } from './defer-advice.ts';
+import { joinAbsences } from './absent-nodes.ts';
 import { probeQuorum } from './quorum.ts';
 import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './answers.ts';
 
@@ -48,7 +49,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
-  const explained = nestEffects([...found, ...ofNodes]).map((cause) =>
+  const explained = joinAbsences(nestEffects([...found, ...ofNodes]), facts).map((cause) =>
     deferAdvice(markAverting(cause, facts), facts.cluster.contest),
   );
   const isListed = (candidate: Finding): boolean =>

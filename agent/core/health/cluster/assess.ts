@@ -29,6 +29,7 @@ import {
 } from './nodes.ts';
 import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
+import { decidePorts } from './port-state.ts';
 import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
@@ -126,7 +127,11 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
   const agent = valueOf(primary.observation.agent);
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
   const proxmox = listProxmoxNodes({ nodes: members });
-  const nodes = members.map((member) => nodeFacts(member, scene, findKilledGuests(member.name, proxmox)));
+  const portsOf = decidePorts(members, scene.partitions);
+  const nodes = members.map((member): NodeFacts => {
+    const ports = portsOf.get(member.nodeId) ?? [];
+    return { ...nodeFacts(member, scene, findKilledGuests(member.name, proxmox)), ...(ports.length > 0 && { ports }) };
+  });
   // The others have yet to notice that these are gone: their votes still count.
   const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
   const linksDown = brokenLinks(live, nodes);

@@ -10,6 +10,7 @@ import type { KilledGuests } from './killed-guests.ts';
 import type { NodeStatus } from './node-state.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
+import type { PortStatus } from './port-state.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;
@@ -19,6 +20,8 @@ export interface NodeFacts {
   readonly state: MemberStatus['state'] | 'behind';
   /** Every screen takes the state of the node, and its word, from this. */
   readonly status: NodeStatus;
+  /** Its ports that are not up; missing when all are. */
+  readonly ports?: readonly PortStatus[];
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
   readonly inStandby?: boolean;

@@ -69,6 +69,7 @@ export function flappingLinks(ends: readonly LinkEnd[], nameOf: (nodeId: number)
     const message = `Link ${link} ${where} has gone down ${times} times, although no node restart or pause was recorded.`;
     const found = finding('link-flaps', some.every(isRare) ? 'info' : 'warning', message, {
       nodes: common,
+      links: [link],
       evidence: some.slice(0, MAX_EVIDENCE).map(({ ends: [own], pair: [, peer] }) => ({
         node: own.name,
         text: `The node has lost link ${link} to ${nameOf(peer)} ${downsOf(own, peer, link)} times since its cluster engine started.`,

@@ -28,21 +28,30 @@ type CablingRule = (nodes: readonly CabledNode[]) => Occurrence[];
 
 const MAX_LISTED = 6;
 
+/** `links`: those of the node that it is about. */
+type Seen = Evidence & { readonly links: readonly number[] };
+
 /** One finding for all nodes on which something was seen. */
-function onCabledNodes(seen: readonly Evidence[], describe: (nodes: string) => string, remedy: string): Occurrence[] {
+function onCabledNodes(
+  seen: readonly Seen[],
+  describe: (nodes: string) => readonly [lead: string, detail?: string],
+  remedy: string,
+): Occurrence[] {
   const nodes = [...new Set(seen.map(({ node }) => node))];
   if (nodes.length === 0) return [];
-  const message = describe(nodes.length > MAX_LISTED ? `${nodes.length} nodes` : listed(nodes));
-  return [{ message, nodes, evidence: seen.slice(0, MAX_LISTED), remedy }];
+  const [message, detail] = describe(nodes.length > MAX_LISTED ? `${nodes.length} nodes` : listed(nodes));
+  const evidence = seen.slice(0, MAX_LISTED).map(({ node, text }) => ({ node, text }));
+  const links = [...new Set(seen.flatMap((found) => found.links))].sort((a, b) => a - b);
+  return [{ message, ...(detail && { detail }), nodes, links, evidence, remedy }];
 }
 
 /** `describe` returns what is wrong with a bond, or null. */
-const inspectBonds = (nodes: readonly CabledNode[], describe: (bond: Device) => string | null): Evidence[] =>
+const inspectBonds = (nodes: readonly CabledNode[], describe: (bond: Device) => string | null): Seen[] =>
   nodes.flatMap(({ links, name: node }) =>
     links.flatMap(({ device, link }) =>
       flattenDevices(device).flatMap((lower) => {
         const text = lower.kind === 'bond' ? describe(lower) : null;
-        return text === null ? [] : { node, text: `Link ${link} uses ${lower.name}, which ${text}.` };
+        return text === null ? [] : { node, links: [link], text: `Link ${link} uses ${lower.name}, which ${text}.` };
       }),
     ),
   );
@@ -50,16 +59,20 @@ const inspectBonds = (nodes: readonly CabledNode[], describe: (bond: Device) => 
 const balancingBonds: CablingRule = (nodes) =>
   onCabledNodes(
     inspectBonds(nodes, ({ bond }) => (bond?.mode.startsWith('balance-') ? `has mode ${bond.mode}` : null)),
-    (names) =>
-      `A link uses a load-balancing bond on ${names}. If one member stops passing packets, only some nodes lose contact, and the whole cluster may be fenced.`,
+    (names) => [
+      `A link uses a load-balancing bond on ${names}.`,
+      'If one member stops passing packets, only some nodes lose contact, and the whole cluster may be fenced.',
+    ],
     'Use active-backup, or 802.3ad with a fast LACP rate, or give the link a NIC of its own.',
   );
 
 const slowLacp: CablingRule = (nodes) =>
   onCabledNodes(
     inspectBonds(nodes, ({ bond }) => (bond?.lacpRate === 'slow' ? 'has lacp_rate slow' : null)),
-    (names) =>
-      `A link uses an LACP bond with the slow rate on ${names}. The bond needs 90 s to drop a silent member, and nodes may be fenced before that.`,
+    (names) => [
+      `A link uses an LACP bond with the slow rate on ${names}.`,
+      'The bond needs 90 s to drop a silent member, and nodes may be fenced before that.',
+    ],
     'Set the LACP rate to fast on the nodes (bond-lacp-rate fast) and on the switch. The bond then needs 3 s.',
   );
 
@@ -72,7 +85,7 @@ const thinBonds: CablingRule = (nodes) =>
         ? `has no carrier on ${listed(dead)}`
         : `has ${below.length === 0 ? 'no' : 'only one'} member`;
     }),
-    (names) => `A bond under a link has fewer than two working members on ${names}, so it is not redundant.`,
+    (names) => [`A bond under a link has fewer than two working members on ${names}, so it is not redundant.`],
     'Check the cable and the switch port of the missing member, or add a second NIC to the bond.',
   );
 
@@ -82,8 +95,10 @@ const bondInsteadOfLink: CablingRule = (nodes) =>
       nodes.filter(({ linkCount }) => linkCount === 1),
       () => 'is its only path',
     ),
-    (names) =>
-      `The only link uses a bond on ${names}. A bond does not replace a second link: a member that keeps its carrier but passes no packets interrupts the cluster.`,
+    (names) => [
+      `The only link uses a bond on ${names}.`,
+      'A bond does not replace a second link: a member that keeps its carrier but passes no packets interrupts the cluster.',
+    ],
     'Add a second link on a separate NIC and switch.',
   );
 
@@ -91,10 +106,15 @@ const dynamicAddresses: CablingRule = (nodes) =>
   onCabledNodes(
     nodes.flatMap(({ links, name: node }) =>
       links.flatMap(({ device, isDynamic, link }) =>
-        isDynamic ? { node, text: `The address of link ${link} on ${device.name} has a limited lifetime.` } : [],
+        isDynamic
+          ? { node, links: [link], text: `The address of link ${link} on ${device.name} has a limited lifetime.` }
+          : [],
       ),
     ),
-    (names) => `A link address comes from DHCP or SLAAC on ${names}. The link fails if the address expires or changes.`,
+    (names) => [
+      `A link address comes from DHCP or SLAAC on ${names}.`,
+      'The link fails if the address expires or changes.',
+    ],
     'Configure the address statically. In a cloud, keep DHCP, and reserve the address with the provider instead.',
   );
 
@@ -110,9 +130,13 @@ const sharedSwitches: CablingRule = (nodes) =>
               .flatMap(({ device }) => listNics(device))
               .flatMap(({ name, neighbor }) => (neighbor?.id === shared.id ? `${name} (port ${neighbor.port})` : [])),
           );
-          return { node, text: `LLDP reports ${shared.name} on ${listed([...nics])}.` };
+          return {
+            node,
+            links: links.map(({ link }) => link),
+            text: `LLDP reports ${shared.name} on ${listed([...nics])}.`,
+          };
         }),
-      (names) => `All links of ${names} depend on the switch ${shared.name}, so they fail together.`,
+      (names) => [`All links of ${names} depend on the switch ${shared.name}, so they fail together.`],
       'Connect one of the links to another switch.',
     ),
   );
@@ -137,12 +161,14 @@ const swappedCables: CablingRule = (nodes) => {
     return onCabledNodes(
       odd.map(({ first, node, second }) => ({
         node,
+        links: [a, b],
         text: `Link ${a} is on ${first.name} port ${first.port}, and link ${b} on ${second.name} port ${second.port}.`,
       })),
-      (names) =>
+      (names) => [
         odd.length === wired.length
           ? `The cables of links ${a} and ${b} appear to be swapped on some of ${names}: the nodes use opposite switches.`
           : `The cables of links ${a} and ${b} appear to be swapped on ${names}: each link is on the switch that the other nodes use for the other link.`,
+      ],
       'Connect each link to the same switch on all nodes. Move one cable at a time, and only while the other link works.',
     );
   });
@@ -160,11 +186,14 @@ const qdeviceOnLink: CablingRule = (nodes) =>
         ? []
         : {
             node,
+            links: [shared.link],
             text: `The route to the QDevice uses ${qdevice?.device.name}, and link ${shared.link} uses ${shared.device.name}.`,
           };
     }),
-    (names) =>
-      `The route to the QDevice shares an interface with a link on ${names}. One failure can take away both the link and the QDevice vote.`,
+    (names) => [
+      `The route to the QDevice shares an interface with a link on ${names}.`,
+      'One failure can take away both the link and the QDevice vote.',
+    ],
     'Route to the QDevice through a NIC that no link uses. An open connection keeps its old address, so then restart the QDevice client on one node at a time.',
   );
 
@@ -185,7 +214,7 @@ function listCabledNodes(facts: Facts): CabledNode[] {
   return cabled;
 }
 
-const entry = (id: string, severity: Severity, rule: CablingRule, explanation: string) =>
+const entry = (id: string, severity: Severity, rule: CablingRule, explanation: string, fixSummary: string) =>
   ({
     id,
     check: 'quorum',
@@ -193,19 +222,68 @@ const entry = (id: string, severity: Severity, rule: CablingRule, explanation: s
     severity,
     impact: 'advice',
     explanation,
+    fixSummary,
     rule,
     find: (_hosts: unknown, facts: Facts) => rule(listCabledNodes(facts)),
   }) as const;
 
 export const CABLING_FAULTS = [
-  entry('swapped-cables', 'warning', swappedCables, 'Two links of a node are on each other’s switches.'),
-  entry('shared-switch', 'warning', sharedSwitches, 'All links of a node depend on one switch.'),
-  entry('bond-mode', 'warning', balancingBonds, 'A link uses a load-balancing bond.'),
-  entry('bond-lacp-slow', 'warning', slowLacp, 'A link uses an LACP bond with the slow rate.'),
-  entry('bond-members', 'warning', thinBonds, 'A bond under a link has fewer than two working members.'),
-  entry('address-dynamic', 'warning', dynamicAddresses, 'The address of a link comes from DHCP or SLAAC.'),
-  entry('bond-only-link', 'info', bondInsteadOfLink, 'A bond is used in place of a second link.'),
-  entry('qdevice-route', 'info', qdeviceOnLink, 'The route to the QDevice shares an interface with a link.'),
+  entry(
+    'swapped-cables',
+    'warning',
+    swappedCables,
+    'Two links of a node are on each other’s switches.',
+    'Connect each link to the same switch on all nodes. Move one cable at a time, and only while the other link works.',
+  ),
+  entry(
+    'shared-switch',
+    'warning',
+    sharedSwitches,
+    'All links of a node depend on one switch.',
+    'Connect one of the links to another switch.',
+  ),
+  entry(
+    'bond-mode',
+    'warning',
+    balancingBonds,
+    'A link uses a load-balancing bond.',
+    'Use active-backup, or 802.3ad with the fast LACP rate, or give the link its own NIC.',
+  ),
+  entry(
+    'bond-lacp-slow',
+    'warning',
+    slowLacp,
+    'A link uses an LACP bond with the slow rate.',
+    'Set the LACP rate to fast on the nodes (`bond-lacp-rate fast`) and on the switch. The bond then drops a silent member after 3 seconds instead of 90.',
+  ),
+  entry(
+    'bond-members',
+    'warning',
+    thinBonds,
+    'A bond under a link has fewer than two working members.',
+    'Check the cable and the switch port of the missing member, or add a second NIC to the bond.',
+  ),
+  entry(
+    'address-dynamic',
+    'warning',
+    dynamicAddresses,
+    'The address of a link comes from DHCP or SLAAC.',
+    'Configure the address statically. In a cloud, keep DHCP and reserve the address with the provider.',
+  ),
+  entry(
+    'bond-only-link',
+    'info',
+    bondInsteadOfLink,
+    'A bond is used in place of a second link.',
+    '[Add a second link](guides/add-link.md) on another NIC and switch. A bond does not notice a member that has a carrier but passes no packets.',
+  ),
+  entry(
+    'qdevice-route',
+    'info',
+    qdeviceOnLink,
+    'The route to the QDevice shares an interface with a link.',
+    'Route to the QDevice through a NIC that no link uses. Then restart the QDevice client on one node at a time.',
+  ),
 ];
 
 export const findCablingFaults = (nodes: readonly CabledNode[]): Finding[] =>

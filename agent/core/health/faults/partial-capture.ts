@@ -12,7 +12,8 @@ const RUN_SCRIPT = 'Run the capture script on every node, and open its outputs.'
 /** For a partition with quorum. */
 export function describeUnknownHealth({ cluster: { quorum } }: Facts): Occurrence {
   return {
-    message: `The cluster has quorum with ${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}, and the rest of its health is unknown. A partial capture does not show whether its services, HA and fencing work.`,
+    message: `The cluster has quorum with ${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}, and the rest of its health is unknown.`,
+    detail: 'A partial capture does not show whether its services, HA and fencing work.',
     summary: 'Quorate, health unknown',
     remedy: RUN_SCRIPT,
   };
@@ -32,8 +33,8 @@ export function describeUnknownQuorum(facts: Facts): Occurrence {
     names.length === 0 ? [] : [`Corosync is ${state} on ${listed(names)}`];
   const faults = [
     ...partitions.map(
-      ({ nodeIds, votes }) =>
-        `There is no quorum on ${listed(nodeIds.map(nameOf))} (${votes.total} of ${counted(votes.expected, 'vote')}, ${votes.needed} needed)`,
+      ({ nodeIds, votes }, index) =>
+        `${index === 0 ? 'There' : 'there'} is no quorum on ${listed(nodeIds.map(nameOf))} (${votes.total} of ${counted(votes.expected, 'vote')}, ${votes.needed} needed)`,
     ),
     ...failing(
       hostsWith((reason) => reason === null),
@@ -53,10 +54,10 @@ export function describeUnknownQuorum(facts: Facts): Occurrence {
     };
   const unseen = namesOf(nodes.filter(({ role, host }) => role === 'unknown' && host === undefined));
   const others = cluster.unnamedVotes === undefined && unseen.length > 0 ? listed(unseen) : 'the other nodes';
-  const state = faults.map((fault, index) => (index === 0 ? fault : fault.replace(/^There/, 'there'))).join(', and ');
   const inPartitions = partitions.flatMap(({ nodeIds }) => nodeIds);
   return {
-    message: `${state}, and the state of ${others} is unknown. Other nodes may have quorum among themselves.`,
+    message: `${faults.join(', and ')}, and the state of ${others} is unknown.`,
+    detail: 'Other nodes may have quorum among themselves.',
     ...(partitions.length > 0 && {
       summary: `No quorum on ${inPartitions.length > 2 ? counted(inPartitions.length, 'node') : listed(inPartitions.map(nameOf))}`,
     }),

@@ -2,6 +2,7 @@
 import { familyOf, isInSubnet, networkOf, plainAddress } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
+import { listDeadNics } from './carrier.ts';
 import type { LinkNode, NetworkEvidence, Nic } from './evidence.ts';
 import { findIptablesDrop } from './iptables.ts';
 import { findNftDrops } from './nftables.ts';
@@ -43,17 +44,11 @@ const isOnLink = (own: LinkEnd, peer: LinkEnd): boolean => isInSubnet(peer.addre
 const destinationOf = (own: LinkEnd, peer: LinkEnd): string =>
   isOnLink(own, peer) ? networkOf(own.address, own.prefix) : peer.address;
 
-/** A bridge keeps its carrier for as long as a guest is attached, so its other ports decide. */
-function listDeadNics(nic: Nic, all: readonly Nic[]): Nic[] {
-  const ports = all.filter(({ master, name }) => master === nic.name && !GUEST_PORT.test(name));
-  if (!nic.isUp || ports.length === 0) return nic.isUp && nic.hasCarrier ? [] : [nic];
-  const dead = ports.map((port) => listDeadNics(port, all));
-  return dead.every(({ length }) => length > 0) ? dead.flat() : [];
-}
-
 const checkCarrier: Check = (own) => {
   const nic = nicOf(own);
-  const dead = nic === undefined ? [] : listDeadNics(nic, own.network.nics);
+  const listUplinks = (upper: Nic): Nic[] =>
+    own.network.nics.filter(({ master, name }) => master === upper.name && !GUEST_PORT.test(name));
+  const dead = nic === undefined ? [] : listDeadNics(nic, listUplinks);
   if (dead.length === 0) return null;
   const down = dead.find(({ isUp }) => !isUp);
   const names = listed(dead.map(({ name }) => name));

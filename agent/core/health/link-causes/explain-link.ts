@@ -1,7 +1,7 @@
 /** Gives the finding of a broken link or a node that is cut off the cause and the commands that Repair shows, once a health check has read the networks. Pure. */
 import type { Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
-import type { Evidence, Remedy } from '../finding.ts';
+import type { Evidence, Port, Remedy } from '../finding.ts';
 import { addressesOf, clusterConfOf, runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { CHECKS, GUESSES } from './checks.ts';
@@ -11,6 +11,7 @@ import { findLinkCauses, type LinkCause } from './find-causes.ts';
 interface Explanation {
   readonly evidence: Evidence[];
   readonly remedy: Remedy;
+  readonly ports: Port[];
 }
 
 /** Empty without the facts of a health check. `nodeIds`: the nodes whose links are examined. */
@@ -44,7 +45,8 @@ function explain(causes: readonly LinkCause[]): Explanation | null {
     commands.map(({ command, where }) => ({ node: where, title: `Restore link ${link}`, command })),
   );
   const text = [...new Set(causes.map(({ advice, title }) => `${title}. ${advice}`))].join(' ');
-  return { evidence, remedy: { text, ...(steps.length > 0 && { steps, isManual: true }) } };
+  const ports = causes.flatMap(({ link, nodes }) => nodes.map((node) => ({ node, link })));
+  return { evidence, ports, remedy: { text, ...(steps.length > 0 && { steps, isManual: true }) } };
 }
 
 /** Null without a known cause. */

@@ -1,0 +1,62 @@
+/** Words the ports that are down, and finds those that cut a node off. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import type { ClusterFacts, Facts, NodeFacts } from '../cluster/facts.ts';
+import { portStateOf } from '../cluster/port-state.ts';
+import type { Port } from '../finding.ts';
+
+export const listDeadPorts = ({ nodes }: Pick<ClusterFacts, 'nodes'>): Port[] =>
+  nodes.flatMap(({ name, ports = [] }) =>
+    ports.flatMap(({ link, state }) => (state === 'down' ? { node: name, link } : [])),
+  );
+
+/**
+ * The ports that leave these cut-off nodes without any link to a member. Corosync needs a path between all pairs, so the port of a member
+ * may be one of them. Empty unless that explains the absence of each node.
+ */
+export function findCuttingPorts({ cluster, nodes }: Facts, names: readonly string[]): Port[] {
+  const links = [...new Set(nodes.flatMap(({ addresses }) => addresses.map(({ link }) => link)))];
+  const members = cluster.nodes.filter(({ state }) => state !== 'absent');
+  const listCuts = (node: NodeFacts): Port[] => {
+    const isDown = (end: NodeFacts, link: number): boolean => portStateOf(end, link) === 'down';
+    const left = links.filter((link) => !isDown(node, link));
+    const own = links.flatMap((link) => (left.includes(link) ? [] : { node: node.name, link }));
+    const others = members
+      .filter((member) => left.every((link) => isDown(member, link)))
+      .flatMap(({ name }) => left.map((link) => ({ node: name, link })));
+    return left.length === 0 || others.length > 0 ? [...own, ...others] : [];
+  };
+  const cuts = cluster.nodes.filter(({ name }) => names.includes(name)).map(listCuts);
+  if (cuts.some(({ length }) => length === 0)) return [];
+  return listDeadPorts(cluster).filter((port) =>
+    cuts.flat().some(({ link, node }) => link === port.link && node === port.node),
+  );
+}
+
+const listNics = ({ nodes }: ClusterFacts, { link, node }: Port): readonly string[] =>
+  nodes.find(({ name }) => name === node)?.ports?.find((port) => port.link === link)?.deadNics ?? [];
+
+/** `eno2 on pve1`, or `link 0 on pve1` where the interface is unknown. */
+const namePorts = (cluster: ClusterFacts, ports: readonly Port[]): string =>
+  listed(ports.map((port) => `${listed(listNics(cluster, port)) || `link ${port.link}`} on ${port.node}`));
+
+export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[]) {
+  const byLink = [...Map.groupBy(ports, ({ link }) => link)].sort(([a], [b]) => a - b);
+  const clauses = byLink.map(([link, ends], index) => {
+    const names = listed(ends.map(({ node }) => node));
+    return `${index === 0 ? 'Link' : 'link'} ${link} is down on ${names}`;
+  });
+  const unplugged = ports.filter((port) => listNics(cluster, port).length > 0);
+  return {
+    detail: `${clauses.join(', and ')}.`,
+    ports,
+    links: byLink.map(([link]) => link),
+    evidence: unplugged.map((port) => ({
+      node: port.node,
+      text: `There is no carrier on ${listed(listNics(cluster, port))}, which link ${port.link} uses.`,
+    })),
+    remedy:
+      unplugged.length === ports.length
+        ? `Check the cable and the switch port of ${namePorts(cluster, ports)}.`
+        : `Check the cable, the switch port and the firewall for ${namePorts(cluster, ports)}.`,
+  };
+}
