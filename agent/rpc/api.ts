@@ -39,6 +39,7 @@ import type { SetAsideSummary } from '../core/health/set-aside.ts';
 import type { Finding } from '../core/health/finding.ts';
 import type { NodeFinding } from '../core/health/node/fault.ts';
 import type { HealthProblem } from '../core/health/node/reported.ts';
+import type { RejectedConf } from '../core/health/observation/observation.ts';
 import type { ReportedFinding, StoredFinding } from '../core/health/older-findings.ts';
 import type { NodeSeries, SeriesQuery } from '../core/health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
@@ -60,6 +61,7 @@ import type { ServiceState } from '../os/supervisor-control.ts';
 import type { DependentAnswer, PlainChange } from '../core/changes/dependents/change.ts';
 export type { DependentAnswer, PlainChange } from '../core/changes/dependents/change.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
+export type { RejectedConf } from '../core/health/observation/observation.ts';
 export type { HealthProblem } from '../core/health/node/reported.ts';
 export type { Standby } from '../node/standby.ts';
 export type { OwnAddress } from '../core/conf/stable-addresses.ts';
@@ -156,17 +158,6 @@ export interface NodeReport {
   readonly watchdog?: ArmedWatchdog;
   /** The same watchdog, also while the node has quorum. Missing from older agents. */
   readonly armedWatchdog?: ArmedWatchdog;
-}
-
-export interface RejectedConf {
-  readonly version: number | null;
-  /** The config_version of the file that this node uses instead; null when unknown. */
-  readonly runs: number | null;
-  readonly reason: string;
-  /** The line of the error, or null. */
-  readonly line: number | null;
-  /** Milliseconds since 1970, by this node's clock. */
-  readonly sinceMs: number;
 }
 
 export interface ConfFile {

@@ -16,6 +16,7 @@ import type {
 } from '../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 import { shortDate } from './time.ts';
+import { explainStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 
 export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { [BUNDLED]: 'bundled engine', corosync: 'Corosync' };
 
@@ -63,7 +64,7 @@ export function readOnlyWords(cluster: ClusterView): string | null {
   const readOnly = writability === 'read-only' || (writability === 'unknown' && reportedBy !== null && !quorum.quorate);
   if (!readOnly) return null;
   if (cluster.facts.writeFault !== undefined)
-    return `Files in /etc/pve are read-only. ${cluster.facts.writeFault.text}`;
+    return `Files in /etc/pve are read-only. ${explainStoreFaults(cluster.facts.writeFault.faults)}`;
   const lacking = `the cluster has no quorum${quorum.quorum === 0 ? '' : ` (${votesWords(cluster)})`}`;
   if (!cluster.facts.hasFiles) {
     return `Services that require quorum are paused: ${lacking}.`;

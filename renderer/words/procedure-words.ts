@@ -1,6 +1,7 @@
 /** Decides whether a procedure can be used on a cluster, and gives the reason when it cannot. Pure. */
 import { describeRemoteKind, findRemoteNode } from '../../agent/core/health/topology/remote-nodes.ts';
 import type { ClusterView, HostView, ProcedureId } from '../../electron/host/api.ts';
+import { explainStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 
 /** The reason and the native command; null when this type of cluster has the procedure. */
 export function whyUnavailable({ capabilities }: ClusterView, id: ProcedureId): string | null {
@@ -21,7 +22,7 @@ export function whyNotReconfigure(cluster: ClusterView): string | null {
   if (apply !== null) return 'A change to corosync.conf is in progress.';
   if (acceptsChanges(cluster)) return null;
   if (reportedBy === null) return 'No node is reachable.';
-  if (cluster.facts.writeFault !== undefined) return cluster.facts.writeFault.text;
+  if (cluster.facts.writeFault !== undefined) return explainStoreFaults(cluster.facts.writeFault.faults);
   return quorum.quorate ? '/etc/pve is not writable.' : 'The cluster has no quorum.';
 }
 

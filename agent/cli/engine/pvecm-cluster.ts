@@ -17,10 +17,10 @@ import { WHO_WINS_LATER } from '../../core/quorum/tree-votes.ts';
 import { rejectedConf } from '../../rpc/report.ts';
 import { ownFacts, ownVerdict } from '../health/own-facts.ts';
 import { adviseOnReturn } from '../../core/health/faults/return-advice.ts';
-import { findingText } from '../../core/health/finding.ts';
+import { wholeAdvice } from '../../core/health/advice-text.ts';
 import { visibleLine } from '../../core/visible-text.ts';
 import { formatSetAside } from '../file-system/pvecm-set-aside.ts';
-import { printedCheck } from '../health/printed-findings.ts';
+import { printedCheck, printedFinding } from '../health/printed-findings.ts';
 import { dryRun } from '../members/pvecm-members.ts';
 import { complain } from '../terminal.ts';
 import {
@@ -63,13 +63,14 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
       const rejected = rejectedConf(node);
       const facts = ownFacts(node, seen);
-      const findings = allFindings(facts);
+      const findings = allFindings(facts).map(printedFinding);
       const { contest } = facts.cluster;
       const { checkup, refusing, verdict } = await ownVerdict(node, seen);
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
       const { headline, level, survives } = verdict;
       const checks = verdict.checks.map(printedCheck);
-      const judged = { verdict: { level, headline, survives }, checks, checkup, watchdog };
+      const examined = checkup && { ...checkup, findings: checkup.findings.map(printedFinding) };
+      const judged = { verdict: { level, headline, survives }, checks, checkup: examined, watchdog };
       const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting, ...judged };
       if (status.state.kind === 'down') {
         if (options.json === true) answer(options, found, '');
@@ -89,7 +90,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatVerdict(verdict, checkup, watchdog),
         contest === undefined ? '' : `${visibleLine(adviseOnReturn(contest))}\n`,
         formatSetAside(seen.setAside ?? []),
-        ...refusing.map((one) => `${visibleLine(findingText(one))}\n`),
+        ...refusing.map((one) => `${visibleLine(`${one.message} ${wholeAdvice(one)}`.trim())}\n`),
       ];
       answer(options, found, text.join(''));
     });

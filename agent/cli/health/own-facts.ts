@@ -14,7 +14,7 @@ import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';
 import { readStandby } from '../../node/standby.ts';
 import { withinOr } from '../../os/wait.ts';
 import type { Standby } from '../../rpc/api.ts';
-import { diskVersionOf } from '../../rpc/report.ts';
+import { diskVersionOf, rejectedConf } from '../../rpc/report.ts';
 import type { NodeState } from '../pvecm-context.ts';
 
 /** `underWay`: the open change of the cluster, from a command that may wait for /etc/pve. */
@@ -26,6 +26,7 @@ export function ownReport(node: Node, state: NodeState, underWay: string | null 
     fileSystem: tree,
     services: [],
     localConfigVersion: diskVersionOf(node),
+    rejectedConf: rejectedConf(node),
     trouble,
     findings,
     underWay,

@@ -1,4 +1,5 @@
 /** Gives findings the fields and values that programs read from the `--json` of `pvecm status`, `doctor`, `probe` and `may-stop`. */
+import { adviceText } from '../../core/health/advice-text.ts';
 import { worstFirst, type Finding } from '../../core/health/finding.ts';
 import type { Check } from '../../core/health/checks/answers.ts';
 import type { NetworkFinding } from '../../core/health/network/rules.ts';
@@ -9,8 +10,16 @@ const withEffects = (found: Finding): Finding[] => [
   ...(found.effects ?? []).flatMap(withEffects).filter(({ id }) => id !== found.id),
 ];
 
+/** Programs read the whole advice from `remedy.text`. */
+export const printedFinding = (found: Finding): Finding => ({
+  ...found,
+  remedy: found.remedy && { ...found.remedy, text: adviceText(found) },
+  ...(found.effects && { effects: found.effects.map(printedFinding) }),
+});
+
 /** Programs look for an id such as `node-absent` in the list itself, also when another finding explains it. */
-export const printedFindings = (findings: readonly Finding[]): Finding[] => worstFirst(findings.flatMap(withEffects));
+export const printedFindings = (findings: readonly Finding[]): Finding[] =>
+  worstFirst(findings.flatMap(withEffects)).map(printedFinding);
 
 export const printedProblem = ({ cells, hosts, id, link, message, remedy, severity }: NetworkFinding) => ({
   rule: id,
@@ -19,7 +28,7 @@ export const printedProblem = ({ cells, hosts, id, link, message, remedy, severi
   hosts,
   cells,
   sentence: message,
-  remedy: remedy?.text ?? '',
+  remedy: adviceText({ remedy }),
 });
 
 const WEIGHTS = { error: 'prevents', warning: 'costs', info: 'fact' } as const;

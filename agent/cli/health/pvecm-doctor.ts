@@ -1,6 +1,7 @@
 /** `pvecm doctor`: examines all nodes, and prints what is wrong, the worst first. */
 import type { Command } from 'commander';
 import { listed } from '../../core/conf/named-node.ts';
+import { nextStepText } from '../../core/health/advice-text.ts';
 import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/full-check/checkup.ts';
 import { NOT_LASTING, type Finding } from '../../core/health/finding.ts';
 import { messageOf } from '../../core/result.ts';
@@ -30,12 +31,26 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
     });
 }
 
-const findingLines = ({ effects = [], evidence, fault, message, remedy, severity }: Finding): string[] => [
+const labelled = (label: string, text = ''): string[] => (text === '' ? [] : [`  ${label}: ${text}`]);
+
+const findingLines = ({
+  effects = [],
+  evidence,
+  fault,
+  message,
+  quote,
+  remedy,
+  severity,
+  ...found
+}: Finding): string[] => [
   '',
   `${LABELS[severity]}: ${message}`,
+  ...(quote === undefined ? [] : labelled(`${quote.tool} on ${quote.node}`, quote.text)),
   ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
   ...effects.map((effect) => `  Effect: ${effect.message}`),
-  ...(remedy === null ? [] : [`  Fix: ${remedy.text}`]),
+  ...labelled('Caution', remedy?.doNot),
+  ...labelled('Fix', remedy === null ? '' : nextStepText({ ...found, remedy })),
+  ...labelled('By hand', remedy?.byHand),
   ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
   ...(remedy?.confirmation === undefined ? [] : [`  Confirm this first: ${remedy.confirmation}`]),
   ...(remedy?.steps ?? []).map(({ command, node }) => `  Run on ${node}: ${command}`),

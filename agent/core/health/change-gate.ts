@@ -3,7 +3,8 @@
  * before its plan and again at its start, on every kind of cluster. Repair, a rollback and `pvecm expected` never ask. Pure.
  */
 import { listed } from '../conf/named-node.ts';
-import { finding, findingText, type Finding } from './finding.ts';
+import { wholeAdvice } from './advice-text.ts';
+import { finding, type Finding } from './finding.ts';
 
 /** `keep` confirms a change that is on trial. */
 export type ChangeStage = 'plan' | 'start' | 'keep';
@@ -25,7 +26,8 @@ const describeState = (hangs: boolean, names: readonly string[]): string =>
 
 /** The finding of a probe. `evidence`: a sentence that says what was observed. */
 export const reportProbed = (name: string, hangs: boolean, evidence: string, remedy: string): Finding =>
-  finding(hangs ? 'tree-hangs' : 'tree-stale', 'error', `${describeState(hangs, [name])}. ${evidence}`, {
+  finding(hangs ? 'tree-hangs' : 'tree-stale', 'error', `${describeState(hangs, [name])}.`, {
+    detail: evidence,
     nodes: [name],
     remedy,
   });
@@ -47,8 +49,9 @@ export function whyChangeRefused(cluster: GatedCluster, stage: ChangeStage): str
   if (first === undefined) return describeStoppedTimers(stoppedTimers.filter((name) => !offline.includes(name)));
   const hangs = isFileSystemHang(first);
   const names = new Set(faults.filter((found) => isFileSystemHang(found) === hangs).flatMap(listBlocking));
-  const cause = findingText(first).replace(`${describeState(hangs, first.nodes)}. `, '');
-  return `The cluster cannot be changed while ${describeState(hangs, [...names])}. ${cause}`;
+  const refusal = `The cluster cannot be changed while ${describeState(hangs, [...names])}.`;
+  const repeatsState = first.lead === `${describeState(hangs, first.nodes)}.`;
+  return [refusal, repeatsState ? first.detail : first.message, wholeAdvice(first)].filter(Boolean).join(' ');
 }
 
 const describeStoppedTimers = (names: readonly string[]): string | null =>

@@ -3,6 +3,7 @@
  * takes sentences of ours apart. Every finding from a report or from a stored health check passes it. Pure.
  */
 import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
+import { wholeAdvice } from './advice-text.ts';
 import { remedyText, type Finding, type Remedy } from './finding.ts';
 import type { ServiceFacts } from './node/facts.ts';
 import { fault, type NodeFinding } from './node/fault.ts';
@@ -145,17 +146,4 @@ export function toStoredFinding(found: Finding): StoredFinding {
     ...(quote && { quote }),
     ...(remedy && { advice: { text: remedyText(next), ...(byHand && { byHand }), ...(doNot && { doNot }) } }),
   };
-}
-
-/** The remedy in one text, as the releases wrote it, without its steps. */
-export function releasedRemedyText({ fix, remedy }: Pick<Finding, 'fix' | 'remedy'>): string {
-  const { byHand, doNot, text } = remedy ?? { text: '' };
-  const button = fix === 'repair' ? REPAIR : fix === 'diagnosis' ? DIAGNOSIS : undefined;
-  const manual = byHand && fix === 'repair' ? `By hand: ${lowerFirst(byHand)}` : byHand;
-  return [doNot, text, button, manual].flatMap((part) => part || []).join(' ');
-}
-
-function wholeAdvice(found: Finding): string {
-  const { byHand: _, doNot: __, ...rest } = found.remedy ?? {};
-  return remedyText({ ...rest, text: releasedRemedyText(found) });
 }

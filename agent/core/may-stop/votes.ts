@@ -4,7 +4,12 @@ import type { NodeFacts } from '../health/cluster/facts.ts';
 import { countTolerated, partWithout } from '../health/cluster/node-loss.ts';
 import { listStoreFaults } from '../health/cluster/store-faults.ts';
 import type { Finding } from '../health/finding.ts';
-import { adviseOnStoreFaults, describeStoreFaults, type StoreFault } from '../health/node/store-fault.ts';
+import {
+  explainStoreFaults,
+  adviseOnStoreFaults,
+  describeStoreFaults,
+  type StoreFault,
+} from '../health/node/store-fault.ts';
 import { majorityOf } from '../quorum/majority.ts';
 import type { StopFacts } from './facts.ts';
 import { costs, fact, prevents } from './reasons.ts';
@@ -18,7 +23,8 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const { hasFiles, nodes, quorum, writeFault } = facts;
   const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
-  if (!quorate && writeFault !== undefined) return [prevents('store-failed', '/etc/pve is read-only', writeFault.text)];
+  if (!quorate && writeFault !== undefined)
+    return [prevents('store-failed', '/etc/pve is read-only', explainStoreFaults(writeFault.faults))];
   if (!quorate) {
     const sentence = `The cluster currently has no quorum (${votesWords(totalVotes, expectedVotes, needed)}). Keep all nodes running until it is restored.`;
     return [prevents('quorum', 'the cluster has no quorum', sentence)];

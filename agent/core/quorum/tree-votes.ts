@@ -29,6 +29,12 @@ interface Voter {
   readonly state: 'member' | 'absent';
 }
 
+interface Minority {
+  readonly cause: string;
+  /** How to go on with fewer votes. It ends with a command, so it has no full stop. */
+  readonly advice: string;
+}
+
 export interface TreeVotes {
   readonly quorate: boolean;
   /** Votes of nodes that must have stored a write before it is confirmed. */
@@ -37,6 +43,8 @@ export interface TreeVotes {
   readonly byHand: boolean;
   /** Why the tree is read-only though the engine counts this part as quorate: one sentence. */
   readonly refused: string | null;
+  /** The parts of `refused`. */
+  readonly minority?: Minority;
 }
 
 /** Wherever a quorum is forced, the administrator is told this. replica/choose-leader.ts has the rule. */
@@ -59,15 +67,16 @@ export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly 
   const tieNode = quorum.tieNode ?? Math.min(...voters.map(({ nodeId }) => nodeId));
   const breaksTie = has('2Node', 'AutoTieBreaker') && members.some(({ nodeId }) => nodeId === tieNode);
   if (here * 2 === all && breaksTie) return { quorate, needed: here, byHand, refused: null };
-  return { quorate: false, needed: majorityOf(all), byHand, refused: whyRefused(here, all, has) };
+  const minority = describeMinority(here, all, has);
+  return { quorate: false, needed: majorityOf(all), byHand, refused: `${minority.cause} ${minority.advice}`, minority };
 }
 
-function whyRefused(here: number, all: number, has: (...flags: readonly string[]) => boolean): string {
+function describeMinority(here: number, all: number, has: (...flags: readonly string[]) => boolean): Minority {
   const votes = `${here} of ${counted(all, 'vote')} ${here === 1 ? 'is' : 'are'} here`;
   const rule = `Corosync considers this partition quorate, but the missing nodes may be quorate too: ${votes}.`;
   // With these rules Corosync lowers the expected votes by itself, and other nodes cannot tell who has lowered them.
   const where = has('LastManStanding', 'AllowDownscale') && here > 1 ? ', run this on every remaining node' : '';
-  return `${rule} If you are sure that the missing nodes are off${where}: pvecm expected ${here}`;
+  return { cause: rule, advice: `If you are sure that the missing nodes are off${where}: pvecm expected ${here}` };
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
 import { partWithout } from '../../../agent/core/health/cluster/node-loss.ts';
 import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
+import { findRejectedConf } from '../../../agent/core/health/faults/rejected-conf.ts';
 import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
 import { counted } from '../../../agent/core/counted.ts';
@@ -23,6 +24,7 @@ import { resetOf } from './health.ts';
 import { armedWatchdogOf, diskVersionOf, troubleOn, openFirewallChangeOf, openApplyOf } from './host-facts.ts';
 import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
+import { explainStoreFaults } from '../../../agent/core/health/node/store-fault.ts';
 
 /** A host entry, to find the host of members without a report. */
 export interface KnownHost {
@@ -173,7 +175,7 @@ export function clusterView(
     asOfMs: isLive && !isOld(primary.heardMs, nowMs) ? null : primary.heardMs,
     summary:
       isLive && writeFault !== undefined
-        ? `Read-only. ${writeFault.text}`
+        ? `Read-only. ${explainStoreFaults(writeFault.faults)}`
         : votesWords(status, isLive, facts.cluster.isPartial),
     health: verdict,
     checkup: { last: null, isOld: false, isRunning: false, error: null },
@@ -187,7 +189,7 @@ export function clusterView(
     writability: told === 'writable' && !status.quorum.quorate ? 'unknown' : told,
     apply: openApply(onTrial),
     firewallChange: openFirewallChange(onTrial),
-    rejectedConf: newestRejected(reachable),
+    rejectedConf: findRejectedConf(facts.hosts),
     ...(watchdog !== undefined && { watchdog }),
     ...(fencing !== undefined && { fencing }),
     adopted: null,
@@ -253,15 +255,6 @@ function describeNode(
     ...(findings.length > 0 &&
       own !== null && { findings: ownFindings({ findings, name }).map((found) => deferAdvice(found, contest)) }),
   };
-}
-
-/** The newest rejected corosync.conf, with the nodes that reject it. */
-function newestRejected(seen: readonly Member[]): ClusterState['rejectedConf'] {
-  const told = seen.flatMap(({ report }) => report?.rejectedConf ?? []);
-  const [newest] = told.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0) || b.sinceMs - a.sinceMs);
-  if (newest === undefined) return null;
-  const same = seen.filter(({ report }) => report?.rejectedConf?.version === newest.version);
-  return { ...newest, nodes: same.map(({ observation }) => hostnameOf(observation)).sort() };
 }
 
 /** The part that is down on a node. `cause` replaces the node's own words. */

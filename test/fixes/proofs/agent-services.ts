@@ -140,6 +140,26 @@ export const damagedDatabase = onThirdNode(
 dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && systemctl start --no-block ${PMXCFS}`,
 );
 
+const SHARED_CONF = '/etc/pve/corosync.conf';
+const raiseVersion = `perl -pe 's/(config_version: )(\\d+)/$1 . ($2 + 1)/e'`;
+
+const rejectedConf: AgentProof = {
+  faults: ['conf-rejected'],
+  provoke: async ({ nodes }) =>
+    void (await nodes[0].runOnConsole(`set -e
+${raiseVersion} ${SHARED_CONF} | sed 's/ring1_addr: ${network}.3$/ring1_addr: nosuchhost.invalid/' > ${SHARED_CONF}.new
+mv ${SHARED_CONF}.new ${SHARED_CONF}
+${waitFor(`test -f ${SHARED_CONF}.refused`, 60)}`)),
+  byHand: async ({ nodes }) =>
+    void (await nodes[0].runOnConsole(
+      `sed -i 's/nosuchhost.invalid/${network}.3/' ${SHARED_CONF}.refused && mv ${SHARED_CONF}.refused ${SHARED_CONF}`,
+    )),
+  async verify(rig) {
+    await rig.nodes[0].runOnConsole('! pvecm status | grep "cannot be used"');
+    await checkAll(rig);
+  },
+};
+
 export const PROOFS = [
   [backupFailed, broadcastAddress],
   frozenPmxcfs,
@@ -166,6 +186,7 @@ systemctl daemon-reload && systemctl stop ${PMXCFS} && systemctl start --no-bloc
     },
   ),
   onThirdNode('keys-differ', `head -c 256 /dev/urandom > /etc/corosync/authkey && systemctl restart ${PMXCFS}`),
+  rejectedConf,
   fullDisks,
   writesOnBothSides,
   allDatabasesDeleted,

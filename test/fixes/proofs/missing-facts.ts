@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import type { Host } from '../../hosts/lab/host.ts';
 import {
+  dropIncoming,
   expectHealthy,
+  STOP_DROPPING,
   hostIdOf,
   runOn,
   startStack,
@@ -51,6 +53,14 @@ export const ONLY_STOPPED_NODE_ADDED: CorosyncProof = {
     await rig.last.runOnConsole(startStack(rig));
     await waitUntilHealthy(rig);
   },
+};
+
+export const SSH_BLOCKED: CorosyncProof = {
+  faults: ['no-contact'],
+  provoke: async ({ nodes }) => void (await runOn(nodes, dropIncoming('tcp dport 22'))),
+  byHand: async ({ nodes }) => void (await runOn(nodes, STOP_DROPPING)),
+  verify: async ({ nodes }) => void (await runOn(nodes, '! nft list table inet fault')),
+  restore: async ({ nodes }) => void (await runOn(nodes, STOP_DROPPING)),
 };
 
 const MAKE_EXECUTABLE = 'chmod +x /usr/sbin/crm_mon';

@@ -49,6 +49,7 @@ const ROUNDS: readonly (readonly [readonly ClusterType[], readonly ClusterType[]
   [PROXMOX, TRIOS, changes.UNVERIFIED_ROLLBACK],
   [PCS, TRIOS, changes.SLOW_RESTART],
   [PROXMOX, PROXMOX, NODE_LOST_IN_VOTE],
+  [PCS, TRIOS, missing.SSH_BLOCKED],
   [PROXMOX, TRIOS, missing.NODE_NOT_ADDED],
   [PROXMOX, TRIOS, missing.ONLY_STOPPED_NODE_ADDED],
   [PCS, TRIOS, members.MAJORITY_STOPPED],

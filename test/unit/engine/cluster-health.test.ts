@@ -89,12 +89,15 @@ describe('the health of a cluster', () => {
   });
   test('advises no fewer votes while this app reaches the absent node', () => {
     const headline = (engine: 'corosync' | 'totem', isOn: boolean): string => {
-      const reason = '1 of 2 votes is here. If the absent nodes are really off: pvecm expected 1';
+      const readOnly = {
+        reason: '1 of 2 votes is here.',
+        forcing: 'If the absent nodes are really off: pvecm expected 1',
+      };
       const facts: ReportedFacts = {
         ...NOTHING,
         deciding: engine === 'corosync' ? 'tree' : engine,
         hasFiles: true,
-        reporter: { ...reporter, readOnly: { reason } },
+        reporter: { ...reporter, readOnly },
         nodes: [
           { nodeId: 1, name: 'pve1', votes: 1, state: 'absent', status: { state: isOn ? 'cut-off' : 'offline' }, isOn },
           { nodeId: 2, name: 'pve2', votes: 1, state: 'member', status: { state: 'online' } },

@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSources } from '../../../agent/cli/manual/manual.ts';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
-import { FIX_SUMMARIES, formatFindings } from '../../../build/findings/reference.ts';
+import { formatFindings } from '../../../build/findings/reference.ts';
 import { listUnprovoked } from '../../fixes/coverage.ts';
 
 const page = readSources().get('findings.md') ?? '';
 const ids = CATALOGUE.map(({ id }) => id).sort();
 
-test('the reference has one entry and one summary of the fix for each fault', () => {
-  assert.deepEqual(Object.keys(FIX_SUMMARIES).sort(), ids);
+test('the reference has one entry for each fault', () => {
   assert.deepEqual(page.match(/(?<=^### ).*/gm)?.sort(), ids, 'run "npm run manual"');
 });
 

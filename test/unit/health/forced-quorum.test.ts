@@ -31,8 +31,8 @@ const forceEngine = (engine: EngineStatus): EngineStatus => ({
 });
 
 const listActions = (view: ClusterState): string[] =>
-  listProblems(withCapabilities(view), { hosts: [], guests: [] }).flatMap(
-    ({ finding: { remedy } }) => remedy?.text ?? [],
+  listProblems(withCapabilities(view), { hosts: [], guests: [] }).flatMap(({ finding: { remedy } }) =>
+    remedy ? `${remedy.text} ${remedy.byHand ?? ''}`.trim() : [],
   );
 
 for (const type of ['pcs', 'proxmox'] as const)

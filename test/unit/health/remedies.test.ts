@@ -4,17 +4,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { newConf, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
-import { splitManualSteps } from '../../../agent/core/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/core/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/core/health/full-check/checkup.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
-import type { Finding } from '../../../agent/core/health/finding.ts';
+import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
-import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
 import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
 import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 import { examine } from './checked-cluster.ts';
+import { adviceText } from '../../../agent/core/health/advice-text.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -125,10 +124,9 @@ function assess(type: ClusterType, state: (id: number) => NodeState): readonly F
 }
 
 const findAll = (type: ClusterType, state: (id: number) => NodeState): readonly Finding[] =>
-  printedFindings(assess(type, state));
+  assess(type, state).flatMap(withEffects);
 
-const adviceOf = ({ remedy }: Finding): string =>
-  [remedy?.text, remedy?.byHand, remedy?.doNot, remedy?.command].join(' ');
+const adviceOf = (found: Finding): string => `${adviceText(found)} ${found.remedy?.command ?? ''}`;
 
 function findAdvice(type: ClusterType, state: keyof typeof STATES, id: string): string {
   const found = findAll(type, STATES[state]).filter((finding) => finding.id === id);
@@ -201,9 +199,8 @@ test('nodes that are down for the same reason share one finding, whose manual st
     stopped.map(({ nodes }) => nodes),
     [['db1', 'db2', 'db3']],
   );
-  const { advice, manualSteps } = splitManualSteps(stopped[0]?.remedy?.text ?? '');
-  assert.equal(advice, 'corosync.conf is invalid.');
-  assert.match(manualSteps ?? '', /^Install one corrected file/);
+  assert.equal(stopped[0]?.remedy?.text, 'corosync.conf is invalid.');
+  assert.match(stopped[0].remedy.byHand ?? '', /^Install one corrected file/);
 });
 
 test('a node that was off during an apply gets the file by the tool of its cluster', () => {
@@ -252,9 +249,9 @@ test('lost quorum leads to the repair, and names the native command with its con
   );
   assert.match(
     findAdvice('pcs', 'stopped', 'no-quorum'),
-    /If you are sure that .* powered off.*"corosync-quorumtool -e/,
+    /if you are sure that .* powered off.*"corosync-quorumtool -e/i,
   );
-  assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /^Restore the connection.*Do not force quorum/);
+  assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /^Do not force quorum.* Restore the connection/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Choose "Repair…"/);
 });

@@ -1,7 +1,7 @@
 /** Finds the checks that passed when a trial began, and fail now. The snapshots cover the first three checks in more detail. */
 import type { Check } from '../checks/answers.ts';
 import { isCausedBy } from '../faults/catalogue.ts';
-import { firstSentence, type CheckId } from '../finding.ts';
+import type { CheckId } from '../finding.ts';
 import type { HealthComparison, Loss } from './compare.ts';
 
 const LABELS: Readonly<Partial<Record<CheckId, string>>> = {
@@ -18,7 +18,7 @@ export function compareChecks(passed: readonly CheckId[], checks: readonly Check
     const label = LABELS[id];
     const found = results.flatMap(({ answer, finding }) => (answer === 'no' && finding) || []);
     // The snapshots report a service that is down.
-    const text = [...new Set(found.filter((fault) => !isCausedBy(fault, 'restart')).map(firstSentence))].join(' ');
+    const text = [...new Set(found.filter((fault) => !isCausedBy(fault, 'restart')).map(({ lead }) => lead))].join(' ');
     return label === undefined || text === '' || !passed.includes(id) ? [] : { id, label, text };
   });
   return {

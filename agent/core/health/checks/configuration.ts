@@ -24,6 +24,7 @@ import type { Finding } from '../finding.ts';
 import { isQuorateHost, runsDaemon, runsPacemaker } from '../observation/host-state.ts';
 import { NOT_COLLECTED, valueOf, type Observation } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
+import { explainStoreFaults } from '../node/store-fault.ts';
 
 /** Pacemaker needs this long after its start, and pmxcfs after a change of the membership or of corosync.conf. */
 const SETTLE_MS = 20_000;
@@ -181,7 +182,12 @@ export const probeConfiguration: Probe = (facts) => {
   if (!hasFiles && !usesPacemaker)
     return answerFor('configuration', 'off', namesOf(facts.nodes), 'The nodes share no configuration.');
   if (writeFault?.scope === 'cluster')
-    return [reportFault(READ_ONLY, { message: '/etc/pve is read-only on all nodes.', detail: writeFault.text })];
+    return [
+      reportFault(READ_ONLY, {
+        message: '/etc/pve is read-only on all nodes.',
+        detail: explainStoreFaults(writeFault.faults),
+      }),
+    ];
   const served = facts.nodes.filter((node) => quorum.quorate && node.state === 'member' && isServed(node, facts));
   return [
     ...checkPmxcfs(facts),

@@ -2,6 +2,7 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
+import { withoutFullStop } from '../../typography.ts';
 import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
 import { countTolerated } from '../cluster/node-loss.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
@@ -155,16 +156,15 @@ function whyHalted(cluster: ReportedFacts): string | null {
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'absent' && isOn === true);
   if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
-  if (writeFault?.scope === 'cluster') return `. ${writeFault.text.replace(/\.$/, '')}`;
+  if (writeFault?.scope === 'cluster') return `. ${withoutFullStop(explainStoreFaults(writeFault.faults))}`;
   if (quorum.quorate) {
     if (readOnly === null || writeFault !== undefined) return null;
     if (readOnly.reason === null) return ' while /etc/pve is synchronizing';
     const repair =
       'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';
-    const reason = isAbsentOn
-      ? readOnly.reason.replace(/If (?:you are sure that the missing|the absent) nodes are (?:really )?off.*/, repair)
-      : readOnly.reason;
-    return `: ${reason.replace(/\.$/, '')}`;
+    const { forcing, reason } = readOnly;
+    if (forcing === undefined) return `: ${withoutFullStop(reason)}`;
+    return `: ${reason} ${isAbsentOn ? repair : forcing}`;
   }
   if (engine === 'operational' && quorum.quorum === 0) return ': Corosync runs without a quorum provider';
   if (engine === 'forming') return ' until the cluster membership has formed';

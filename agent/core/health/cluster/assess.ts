@@ -3,6 +3,7 @@
  * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
  */
 import { decidingOn, type Votes } from '../../quorum/failures.ts';
+import { treeVotes } from '../../quorum/tree-votes.ts';
 import { runChecks } from '../checks/run-checks.ts';
 import type { Finding } from '../finding.ts';
 import type { EngineStatus } from '../observation/engine-status.ts';
@@ -124,7 +125,6 @@ interface LiveNode extends Pick<Reporter, 'status'> {
 function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]): ReportedFacts {
   const { primary, reporters } = scene;
   const { engine, quorum, state } = primary.status;
-  const agent = valueOf(primary.observation.agent);
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
   const proxmox = listProxmoxNodes({ nodes: members });
   const portsOf = decidePorts(members, scene.partitions);
@@ -136,9 +136,6 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
   const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
   const linksDown = brokenLinks(live, nodes);
   const detours = detoursIn(live, nodes);
-  const files = agent?.fileSystem;
-  const readOnly =
-    files?.writability.kind === 'read-only' ? { reason: files.synced ? files.writability.reason : null } : null;
   const observations = reporters.flatMap(({ isLive, observation }) => (isLive ? observation : []));
   const votes = {
     quorate: quorum.quorate,
@@ -157,7 +154,12 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
   return {
     ...(stoppedTrial !== null && { stoppedTrial }),
     ...(primary.observation.partial && { isPartial: true, ...(unnamedVotes > 0 && { unnamedVotes }) }),
-    reporter: { name: hostnameOf(primary.observation), isLive: primary.isLive, engine: state.kind, readOnly },
+    reporter: {
+      name: hostnameOf(primary.observation),
+      isLive: primary.isLive,
+      engine: state.kind,
+      readOnly: readOnlyOf(primary),
+    },
     nodes,
     detours,
     ...withStoreFaults(votes, nodes, primary),
@@ -170,6 +172,14 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
     // A cluster has one change at a time. The nodes may be at different stages of it.
     underWay: observations.flatMap((observation) => describeChange(observation) ?? []).slice(0, 1),
   };
+}
+
+function readOnlyOf({ observation, status }: Reporter): ReportedFacts['reporter']['readOnly'] {
+  const files = valueOf(observation.agent)?.fileSystem;
+  if (files?.writability.kind !== 'read-only') return null;
+  if (!files.synced) return { reason: null };
+  const { minority } = treeVotes(status.engine, status.quorum, status.members);
+  return minority ? { reason: minority.cause, forcing: minority.advice } : { reason: files.writability.reason };
 }
 
 /** One node may notice a detour before the others do, and may still tell of one to a node that has left. */

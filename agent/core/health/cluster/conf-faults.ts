@@ -3,8 +3,10 @@ import { findEngineErrors, remembered, syntaxErrorOf } from '../../conf/index.ts
 import { HIDDEN_KEY } from '../../conf/inline-key.ts';
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
-import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
+import { REPLACE_CONF_ON_PROXMOX } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
+import { capitalize } from '../../typography.ts';
+import type { Remedy } from '../finding.ts';
 import {
   corosyncMajorOf,
   isProxmox,
@@ -59,24 +61,29 @@ function findCopyCommand({ software }: Observation, targets: readonly string[]):
 }
 
 /** The remedy for hosts whose file Corosync cannot load, or may not. */
-export function describeCorrection(facts: Facts, { name, observation: host }: HostFacts): string {
+export function describeCorrection(facts: Facts, { name, observation: host }: HostFacts): Remedy {
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(name) === true) return outdated.remedy;
-  const byHand = `${USE_REPAIR} By hand:`;
   if (hasAgent(host))
-    return `The agent restores the last file that worked. If it does not, check "pvecm status" there. ${USE_REPAIR}`;
+    return { text: 'The agent restores the last file that worked. If it does not, check "pvecm status" there.' };
   if (!isProxmox(host)) {
     const command = findCopyCommand(host, []);
-    return `${byHand} correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`;
+    return {
+      text: '',
+      byHand: `Correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`,
+    };
   }
   // /etc/pve is read-only without quorum.
-  if (!facts.cluster.quorum.quorate) return `${byHand} ${REPLACE_CONF_ON_PROXMOX}`;
-  return `${byHand} correct ${SHARED_CONF} on a node with quorum, and raise its config_version. pmxcfs installs it on the online nodes. On an offline node, copy it to ${LOCAL_CONF} and then restart Corosync.`;
+  if (!facts.cluster.quorum.quorate) return { text: '', byHand: capitalize(REPLACE_CONF_ON_PROXMOX) };
+  return {
+    text: '',
+    byHand: `Correct ${SHARED_CONF} on a node with quorum, and raise its config_version. pmxcfs installs it on the online nodes. On an offline node, copy it to ${LOCAL_CONF} and then restart Corosync.`,
+  };
 }
 
 interface OutdatedNodes {
   readonly names: readonly string[];
-  readonly remedy: string;
+  readonly remedy: Remedy;
 }
 
 /** Outside Proxmox VE, the offline nodes that lack the file of the quorate nodes. An apply reaches only the online ones. */
@@ -104,6 +111,16 @@ export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
       ? `copy ${LOCAL_CONF} from ${source.name} to ${listed(names)}`
       : `run "${command}" on ${source.name}`;
   const services = runsDaemon(source.observation, 'pacemakerd') ? 'Corosync and Pacemaker' : 'Corosync';
-  const repair = corosyncMajorOf(source.observation) === 3 ? `${USE_REPAIR} By hand:` : 'To fix this,';
-  return { names, remedy: `${repair} ${copy}, and then restart ${services} on ${listed(names)}.` };
+  const procedure = `${copy}, and then restart ${services} on ${listed(names)}.`;
+  const canRepair = corosyncMajorOf(source.observation) === 3;
+  return {
+    names,
+    remedy: canRepair ? { text: '', byHand: capitalize(procedure) } : { text: `To fix this, ${procedure}` },
+  };
 }
+
+/** Puts a sentence that explains the remedy before its next step. */
+export const withReason = (reason: string, remedy: Remedy): Remedy => ({
+  ...remedy,
+  text: `${reason} ${remedy.text}`.trim(),
+});

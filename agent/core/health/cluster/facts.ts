@@ -57,8 +57,8 @@ export interface ClusterFacts {
   readonly nodes: readonly NodeFacts[];
   readonly quorum: Votes;
   readonly deciding: Deciding;
-  /** The ring has quorum, but /etc/pve refuses writes on all nodes, or on the reporting one. `text`: the nodes, causes and remedies. */
-  readonly writeFault?: { readonly scope: 'cluster' | 'reporter'; readonly text: string };
+  /** The ring has quorum, but /etc/pve refuses writes on all nodes, or on the reporting one. */
+  readonly writeFault?: { readonly scope: 'cluster' | 'reporter'; readonly faults: readonly StoreFault[] };
   /** The nodes share /etc/pve, which needs quorum. Other clusters pause their services without it. */
   readonly hasFiles: boolean;
   /** A drained node is in "maintenance mode", as Proxmox VE calls it, and not in "standby". */
@@ -102,8 +102,11 @@ export interface ReportedFacts extends ClusterFacts {
     /** It answers now; otherwise no node does, and these are the last facts. */
     readonly isLive: boolean;
     readonly engine: EngineState['kind'];
-    /** Null unless its /etc/pve refuses writes. `reason` is null while that is being synchronized. */
-    readonly readOnly: { readonly reason: string | null } | null;
+    /**
+     * Null unless its /etc/pve refuses writes. `reason` is null while that is being synchronized. `forcing`: how to go on with fewer
+     * votes, which is safe only while the absent nodes are off.
+     */
+    readonly readOnly: { readonly reason: string | null; readonly forcing?: string } | null;
   };
   /** The bundled engine forwards the packets between two members through a third one. */
   readonly detours: readonly { readonly from: number; readonly to: number; readonly through: number }[];

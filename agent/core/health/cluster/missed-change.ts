@@ -18,6 +18,8 @@ export const MISSED_CHANGE: Fault = {
   isLasting: true,
   explanation:
     'A node was offline during a change of corosync.conf. Its start with the old file can hang the other nodes.',
+  fixSummary:
+    'Copy the current file to the node before its Corosync starts. See [Nodes that miss a change](existing-clusters.md#nodes-that-miss-a-change).',
 };
 
 export interface RunningCluster {
@@ -61,6 +63,7 @@ export function findMissedChange(name: string, lastVersion: number, cluster: Run
   const version = model(parse(cluster.conf)).totem.configVersion ?? 0;
   const remedy = lastVersion === 0 || lastVersion >= version ? null : describeSafeReturn(cluster);
   if (remedy === null) return [];
-  const message = `${name} was offline while corosync.conf changed from version ${lastVersion} to ${version}. Update its file before Corosync starts there.`;
-  return [reportFault(MISSED_CHANGE, { message, nodes: [name], remedy })];
+  const message = `${name} was offline while corosync.conf changed from version ${lastVersion} to ${version}.`;
+  const detail = 'Update its file before Corosync starts there.';
+  return [reportFault(MISSED_CHANGE, { message, detail, nodes: [name], remedy })];
 }

@@ -66,7 +66,8 @@ export function describeStoppedTrial({ decided, nodes, version }: StoppedTrial):
   const subject = version === null ? 'The firewall change' : nameConfVersion(version);
   const [effect, remedy] = UNDONE[decided](subject);
   return {
-    message: `The rollback timer has stopped on ${listed(nodes)}. ${effect}`,
+    message: `The rollback timer has stopped on ${listed(nodes)}.`,
+    detail: effect,
     summary: 'The rollback timer has stopped',
     evidence: nodes.map((node) => ({ node, text: 'The timer is not running, or has missed its deadline.' })),
     remedy,
@@ -82,6 +83,8 @@ export const TIMER_STOPPED_FAULT: Fault = {
   during: 'never',
   allowsChanges: true,
   explanation: 'An applied change is waiting to be confirmed, and the timer that would roll it back is not running.',
+  fixSummary:
+    'Click *Roll back now* or *Keep changes* at the top of the window. See [A stopped timer](existing-clusters.md#a-stopped-timer).',
   find: (_hosts, { cluster: { stoppedTrial } }) =>
     stoppedTrial === undefined ? [] : describeStoppedTrial(stoppedTrial),
 };

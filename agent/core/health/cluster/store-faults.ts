@@ -1,7 +1,7 @@
 /** The members of a cluster with our agent that cannot store writes, and what that means for its votes. Pure. */
 import type { Votes } from '../../quorum/failures.ts';
 import { hasEnoughStores, hasFrozenMember } from '../../quorum/storing.ts';
-import { explainStoreFaults, type StoreFault } from '../node/store-fault.ts';
+import type { StoreFault } from '../node/store-fault.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { ClusterFacts, NodeFacts } from './facts.ts';
 import type { Reporter } from './identify.ts';
@@ -28,11 +28,10 @@ export function withStoreFaults(
   const ring = nodes.filter(({ state }) => state !== 'absent');
   const isWaiting = files?.synced === false && hasFrozenMember(ring, votes);
   const isBlocked = !hasEnoughStores(ring, quorum.totalVotes, votes) && files?.writability.kind !== 'writable';
-  if (isWaiting || isBlocked)
-    return { quorum: { ...votes, quorate: false }, writeFault: { scope: 'cluster', text: explainStoreFaults(faults) } };
+  if (isWaiting || isBlocked) return { quorum: { ...votes, quorate: false }, writeFault: { scope: 'cluster', faults } };
   const own = faults.filter(({ nodeId }) => nodeId === primary.status.localNode);
   if (quorum.quorate || own.length === 0) return { quorum: votes };
   // Without its pmxcfs, the reporter knows nothing about the others.
   const quorate = files?.stores !== undefined;
-  return { quorum: { ...votes, quorate }, writeFault: { scope: 'reporter', text: explainStoreFaults(own) } };
+  return { quorum: { ...votes, quorate }, writeFault: { scope: 'reporter', faults: own } };
 }

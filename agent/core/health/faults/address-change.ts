@@ -30,7 +30,8 @@ const findStoppedTimers = (hosts: readonly ChangingHost[]): Occurrence[] =>
 
 const findUnsavedAddresses = (hosts: readonly ChangingHost[]): Occurrence[] =>
   onNodes(hosts, (names) => ({
-    message: `The new address is not saved in the network configuration of ${names}. Until it is, the rollback timer sets it after each boot, and no other change can start.`,
+    message: `The new address is not saved in the network configuration of ${names}.`,
+    detail: 'Until it is, the rollback timer sets it after each boot, and no other change can start.',
     summary: 'A new address is not saved',
     subjects: ['commands'],
     severity: 'warning',
@@ -111,7 +112,8 @@ function findWaitingNodes(waiting: readonly ChangingHost[], facts: Facts): Occur
     );
   const absent = namesOf(awaited.filter(({ nodeId }) => !hasEnded(nodeId)));
   return onNodes(awaited.length === 0 ? [] : waiting, (names) => ({
-    message: `An address change cannot end on ${names} without ${listed(namesOf(awaited))}. The old and the new addresses stay until then.`,
+    message: `An address change cannot end on ${names} without ${listed(namesOf(awaited))}.`,
+    detail: 'The old and the new addresses stay until then.',
     summary: SUMMARY,
     subjects: ['nodes'],
     remedy: describeWayOut(waiting, absent, facts),
@@ -130,6 +132,8 @@ export const ADDRESS_CHANGE_STUCK: Fault = {
   precedesRepair: true,
   explanation:
     'An address change does not end by itself: a node has failed, a rollback timer has stopped, or the new address is not saved yet.',
+  fixSummary:
+    'Start the failed node, or follow the finding, which can restart the timer, roll back without that node, or show the commands that save the address. See [the guide](guides/change-address.md#if-something-goes-wrong).',
   find(hosts, facts) {
     const changing = hosts.flatMap((host): ChangingHost[] => {
       const change = valueOf(host.observation.addressChange);

@@ -1,6 +1,5 @@
 /** Faults of our agent that it cannot report itself. The app finds them over SSH. */
 import { BUNDLED } from '../../conf/engines.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listClones } from '../cluster/clones.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
@@ -54,6 +53,8 @@ export const AGENT_FAULTS: readonly Fault[] = [
     check: 'reboot',
     severity: 'error',
     explanation: 'The Ringmaster agent was deleted from a node, so its cluster services cannot start again.',
+    fixSummary:
+      'Click *Install the agent* in the finding. The node then rejoins, and fetches `/etc/pve` from the others.',
     explains: [...OF_AGENT.explains, 'not-a-member'],
     find: (hosts, facts) => [
       ...findBareHosts(facts),
@@ -77,6 +78,8 @@ export const AGENT_FAULTS: readonly Fault[] = [
     check: 'management',
     severity: 'warning',
     explanation: 'The app can log in to a node, but the Ringmaster agent there does not start or does not respond.',
+    fixSummary:
+      'Run `pvecm status` on that node, and check its load and free disk space. If that command fails too, install the agent again.',
     find: (hosts) =>
       hosts
         .filter(
@@ -103,6 +106,8 @@ export const AGENT_FAULTS: readonly Fault[] = [
     impact: 'advice',
     during: ['membership'],
     explanation: 'A host was copied from the disk of a node, and still has the identity of that node.',
+    fixSummary:
+      '*Repair…* makes the copy a standalone host. See [A server was cloned from a node](recovery.md#a-server-was-cloned-from-a-node).',
     fix: 'repair',
     find: (_hosts, facts) =>
       listClones(facts).map(({ isAmbiguous, message, name, original }) => ({
@@ -112,8 +117,8 @@ export const AGENT_FAULTS: readonly Fault[] = [
         remedy: isAmbiguous
           ? 'Both hosts have its cluster address. Find out which one is the copy, and shut that one down.'
           : original === null
-            ? `${USE_REPAIR} By hand: run "pvecm leave" there. It can then join as a new node.`
-            : `The clone can start the guests of ${original} a second time. ${USE_REPAIR} By hand: ${SEPARATE_CLONE.replace('Give', 'give')}`,
+            ? { text: '', byHand: 'Run "pvecm leave" there. It can then join as a new node.' }
+            : { text: `The clone can start the guests of ${original} a second time.`, byHand: SEPARATE_CLONE },
       })),
   },
 ];

@@ -14,7 +14,7 @@ import { NODE_DELETED } from './deleted-node.ts';
 import { NODE_HELD } from './held-nodes.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
-import { MISSING_FACT_FAULTS } from './missing-facts.ts';
+import { MISSING_FACT_FAULTS, NO_CONTACT } from './missing-facts.ts';
 import { CHANGE_FAULTS } from './changes.ts';
 import { SET_ASIDE } from './set-aside.ts';
 import { CABLING_FAULTS } from './cabling.ts';
@@ -22,6 +22,7 @@ import { LINK_FAULTS } from './links.ts';
 import { VERSION_FAULTS } from './versions.ts';
 import { KEY_FAULTS } from './keys.ts';
 import { CONF_FAULTS } from './conf-files.ts';
+import { CONF_REJECTED } from './rejected-conf.ts';
 import { SERVICE_FAULTS } from './services.ts';
 import { TREE_EMPTIED } from './emptied-tree.ts';
 import { PARTITION_FAULTS } from './partitions.ts';
@@ -63,6 +64,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...AGENT_FAULTS,
   ...SERVICE_FAULTS,
   ...CONF_FAULTS,
+  CONF_REJECTED,
   ...KEY_FAULTS,
   ...VERSION_FAULTS,
   ...LINK_FAULTS,
@@ -130,6 +132,7 @@ const { live: LIVE = [], onDemand: ON_DEMAND = [] } = Object.groupBy(CATALOGUE, 
 const MAX_EVIDENCE = 6;
 
 export function findFaults(facts: Facts): Finding[] {
+  if (!facts.cluster.reporter.isLive) return runEntries([NO_CONTACT], facts);
   const found = runEntries(LIVE, facts);
   if (!facts.hosts.some(isExamined)) return found;
   // A health check calls each host by the name of its node, which may differ from the host name.

@@ -10,6 +10,7 @@ export const CHANGING: Fault = {
   severity: 'warning',
   impact: 'unknown',
   explanation: 'A running change has stopped a cluster service on purpose.',
+  fixSummary: 'Wait until the change has finished.',
 };
 
 export const CHANGE_FAULTS: readonly Fault[] = [
@@ -22,6 +23,7 @@ export const CHANGE_FAULTS: readonly Fault[] = [
     impact: 'redundancy',
     explanation:
       'An applied change is waiting for you to confirm it, and something that worked before the change no longer works.',
+    fixSummary: 'Click *Roll back now*. Use *Keep anyway…* only if you expected this loss.',
   },
   {
     ...OF_CHANGE,
@@ -29,6 +31,7 @@ export const CHANGE_FAULTS: readonly Fault[] = [
     severity: 'error',
     impact: 'redundancy',
     explanation: 'A change was rolled back, but something that worked before it still does not work.',
+    fixSummary: 'Fix what the finding names. It goes away when the cluster is as healthy as before the change.',
   },
   {
     ...OF_CHANGE,
@@ -36,5 +39,6 @@ export const CHANGE_FAULTS: readonly Fault[] = [
     severity: 'warning',
     impact: 'advice',
     explanation: 'A change was rolled back, and the nodes have not confirmed yet that everything works again.',
+    fixSummary: 'Wait until the nodes have reported their state.',
   },
 ];

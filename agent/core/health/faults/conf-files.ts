@@ -2,7 +2,6 @@
 import { isOldDialect } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { listAnswering, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
 import { hasSettled } from '../observation/settled.ts';
@@ -13,6 +12,7 @@ import {
   hasInvalidCopy,
   listInvalidCopies,
   SHARED_CONF,
+  withReason,
 } from '../cluster/conf-faults.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
@@ -41,7 +41,10 @@ function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence
     const evidence = found.map(({ fault, host, path }) => ({ node: host.name, text: `${path} ${fault}` }));
     const correction = describeCorrection(facts, first.host);
     if (isOnlyShared(first)) {
-      const remedy = `The Proxmox VE tools read this file, and pmxcfs can install it on every node. Corosync could not start with it. ${correction}`;
+      const remedy = withReason(
+        'The Proxmox VE tools read this file, and pmxcfs can install it on every node. Corosync could not start with it.',
+        correction,
+      );
       return {
         message: `${SHARED_CONF} ${first.fault}`,
         nodes,
@@ -50,15 +53,16 @@ function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence
         remedy,
       };
     }
-    const risk = found.some(({ host }) => runsDaemon(host.observation, 'corosync'))
-      ? ' Do not restart Corosync or reboot before the file is fixed.'
-      : '';
+    const isRunning = found.some(({ host }) => runsDaemon(host.observation, 'corosync'));
     return {
       message: `corosync.conf on ${listed(nodes)} ${first.fault}`,
       nodes,
       summary: `corosync.conf is invalid on ${listed(nodes)}`,
       evidence,
-      remedy: `Corosync cannot start with this file.${risk} ${correction}`,
+      remedy: {
+        ...withReason('Corosync cannot start with this file.', correction),
+        ...(isRunning && { doNot: 'Do not restart Corosync or reboot before the file is fixed.' }),
+      },
     };
   });
 }
@@ -75,7 +79,8 @@ function listComparable(facts: Facts): HostFacts[] {
   );
 }
 
-const CHOOSE_FILE = `A node that restarts with a different file may fail to rejoin the cluster. The repair shows the differences, and installs one file on all nodes. ${USE_REPAIR}`;
+const CHOOSE_FILE =
+  'A node that restarts with a different file may fail to rejoin the cluster. The repair shows the differences, and installs one file on all nodes.';
 
 const findUninstalledCopies = (facts: Facts): Occurrence[] =>
   listComparable(facts).flatMap((host) => {
@@ -154,7 +159,7 @@ const APPLY_FILE = {
   },
 } as const;
 
-const LOAD_FILE = { remedy: `The repair loads the file, or restores the running settings. ${USE_REPAIR}` };
+const LOAD_FILE = { remedy: 'The repair loads the file, or restores the running settings.' };
 
 /** Null unless the engine runs another config_version than the file on the disk has. */
 function compareVersions(host: Observation): { running: number; disk: number } | null {
@@ -197,7 +202,8 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
   return [
     ...outdated,
     ...onNodes(edited, (names) => ({
-      message: `${names} ${edited.length === 1 ? 'runs' : 'run'} with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`,
+      message: `${names} ${edited.length === 1 ? 'runs' : 'run'} with settings that differ from the local corosync.conf.`,
+      detail: 'The settings in the file take effect at the next restart.',
       evidence,
       ...fix,
     })),
@@ -210,7 +216,12 @@ const findRestartRisks = (hosts: readonly HostFacts[]): Occurrence[] =>
       message: `After a restart of Corosync or a reboot, ${listed(nodes)} could not rejoin the running nodes: corosync.conf ${reason}`,
       nodes,
       evidence: nodes.map((node) => ({ node, text: `/etc/corosync/corosync.conf ${reason}` })),
-      remedy: `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: undo the edit in corosync.conf, so that it matches "corosync-cmapctl" again. To keep the edit, stop Corosync on all nodes and start it with one valid file.`,
+      remedy: {
+        text: '',
+        doNot: 'Do not restart Corosync or reboot yet.',
+        byHand:
+          'Undo the edit in corosync.conf, so that it matches "corosync-cmapctl" again. To keep the edit, stop Corosync on all nodes and start it with one valid file.',
+      },
     }),
   );
 
@@ -263,18 +274,21 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'invalid-conf',
     during: ['host'],
     explanation: 'corosync.conf is missing or has a syntax error, so Corosync cannot start.',
+    fixSummary: 'Do not restart Corosync or reboot yet. *Repair…* installs a valid file on the affected nodes.',
     find: findInvalidFiles,
   },
   {
     ...FILE,
     id: 'restart-risk',
     explanation: 'corosync.conf was edited so that the node could not rejoin the running nodes after a restart.',
+    fixSummary: 'Do not restart Corosync or reboot yet. *Repair…* lets you undo the edit or complete it on all nodes.',
     find: onceSpread('restart-risk', (_facts, hosts) => findRestartRisks(hosts)),
   },
   {
     ...WARNING,
     id: 'tree-drift',
     explanation: 'The local corosync.conf of a node differs from the one in /etc/pve.',
+    fixSummary: '*Repair…* shows the differences, and installs one file on all nodes.',
     find: onceSpread('tree-drift', findUninstalledCopies),
   },
   {
@@ -282,12 +296,15 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'drift',
     explains: ['tree-drift'],
     explanation: 'The nodes have different copies of corosync.conf.',
+    fixSummary: '*Repair…* shows the differences, and installs one file on all nodes.',
     find: onceSpread('drift', findDifferingFiles),
   },
   {
     ...WARNING,
     id: 'stale',
     explanation: 'corosync.conf was changed, but Corosync or the Ringmaster agent’s bundled engine has not loaded it.',
+    fixSummary:
+      '*Repair…* either loads the file on all nodes or restores the settings that are running, as you choose. If the finding offers to apply the file under *Configuration*, do that instead.',
     find: onceSpread('stale', findUnloadedFiles),
   },
   {
@@ -295,6 +312,8 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'old-dialect',
     during: [],
     explanation: 'corosync.conf uses the redundant rings of Corosync 2.',
+    fixSummary:
+      'Nothing is needed while the cluster runs Corosync 2. For Corosync 3, open *Configuration* and click *Convert to links*.',
     fix: 'remedy',
     find: (_hosts, facts) => findOldDialect(facts),
   },

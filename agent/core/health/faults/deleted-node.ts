@@ -49,13 +49,17 @@ export const NODE_DELETED: Fault = {
   impact: 'advice',
   during: ['membership', 'host'],
   explanation: 'A node of Proxmox VE was deleted from the cluster, but is running and still has its configuration.',
+  fixSummary: 'Use the buttons of the finding to make the node a standalone host, or to add it to the cluster again.',
   find: (_hosts, facts) =>
     listDeletedNodes(facts).map((node) => {
       const { canRejoin, isVacant, name, nodeId, observation } = node;
-      const reset = valueOf(observation.proxmoxHa)?.isWatchdogArmed === true ? ', and its watchdog will reset it' : '';
+      const isArmed = valueOf(observation.proxmoxHa)?.isWatchdogArmed === true;
+      const reset = isArmed ? ', and its watchdog will reset it' : '';
       return {
-        message: `${name} was deleted from the cluster, but still has its configuration. It has no quorum, so it cannot start guests${reset}.`,
+        message: `${name} was deleted from the cluster, but still has its configuration.`,
+        detail: `It has no quorum, so it cannot start guests${reset}.`,
         nodes: [name],
+        ...(isArmed && { resets: [name] }),
         evidence: [{ node: name, text: `Its corosync.conf lists it as node ${nodeId}, and the cluster's does not.` }],
         remedy: {
           text: adviseOn(node),

@@ -1,6 +1,5 @@
 /** Cluster keys that differ between the nodes, or with which Corosync cannot start. An unreachable node may have got the right one meanwhile. */
 import { MIN_KEY_LENGTH, protectionOf } from '../../conf/encryption.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listed } from '../../conf/named-node.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import { usesBundledEngine } from '../observation/host-state.ts';
@@ -8,6 +7,7 @@ import { onNodes, type Fault, type Occurrence } from './fault.ts';
 import { NO_KEY } from '../../tool-output/machine-questions.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { HostFacts } from '../cluster/facts.ts';
+import { capitalize } from '../../typography.ts';
 
 type Hosts = readonly Pick<HostFacts, 'name' | 'observation'>[];
 
@@ -25,13 +25,18 @@ function findDifferingKeys(hosts: Hosts): Occurrence[] {
   return others.map(([digest, nodes]) => {
     const what = digest === NO_KEY ? 'no cluster key' : `a different cluster key than ${listed(most[1])}`;
     return {
-      message: `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} ${what}. Nodes with different keys cannot communicate.`,
+      message: `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} ${what}.`,
+      detail: 'Nodes with different keys cannot communicate.',
       nodes,
       evidence: [
         { node: listed(nodes), text: describeKey(digest) },
         { node: listed(most[1]), text: describeKey(most[0]) },
       ],
-      remedy: `${USE_REPAIR} By hand: copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.`,
+      remedy: {
+        text: '',
+        byHand:
+          'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.',
+      },
     };
   });
 }
@@ -48,11 +53,16 @@ function findInvalidKeys(hosts: Hosts): Occurrence[] {
         : `The key file has ${bytes} bytes, but needs ${MIN_KEY_LENGTH}.`;
     return { name: host.name, text };
   });
-  const engine = hosts.some(({ observation }) => usesBundledEngine(observation)) ? 'The cluster engine' : 'Corosync';
+  const engine = hosts.some(({ observation }) => usesBundledEngine(observation)) ? 'the cluster engine' : 'Corosync';
   return onNodes(findDifferingKeys(hosts).length > 0 ? [] : invalid, (names) => ({
-    message: `The authkey is missing or too short on ${names}. ${engine} cannot start without a valid key.`,
+    message: `The authkey is missing or too short on ${names}.`,
+    detail: `${capitalize(engine)} cannot start without a valid key.`,
     evidence: invalid.map(({ name, text }) => ({ node: name, text })),
-    remedy: `Do not restart ${engine.replace('The', 'the')} or reboot yet. ${USE_REPAIR} By hand: restore the authkey from a backup, or from a node that still has it.`,
+    remedy: {
+      text: '',
+      doNot: `Do not restart ${engine} or reboot yet.`,
+      byHand: 'Restore the authkey from a backup, or from a node that still has it.',
+    },
   }));
 }
 
@@ -72,12 +82,16 @@ export const KEY_FAULTS: readonly Fault[] = [
     id: 'keys-differ',
     explains: ['node-absent', 'key-invalid'],
     explanation: 'The nodes have different cluster keys. A node with another key cannot rejoin after a restart.',
+    fixSummary:
+      '*Repair…* copies the cluster key to the nodes that have another one. By hand, copy `/etc/corosync/authkey` from a node with quorum, and restart the cluster engine on each node that is offline.',
     find: findDifferingKeys,
   },
   {
     ...KEY,
     id: 'key-invalid',
     explanation: 'The authkey is missing or too short.',
+    fixSummary:
+      'Do not restart Corosync or reboot yet. *Repair…* copies the key from another node, or creates a new one if no node has it.',
     find: findInvalidKeys,
   },
 ];

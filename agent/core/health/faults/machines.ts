@@ -1,5 +1,6 @@
 /** Faults of the machines under the nodes: /etc/pve, disks, Ceph and clocks. */
 import { quote } from '../../shell-word.ts';
+import { lowerFirst, toSentence } from '../../typography.ts';
 import type { Remedy } from '../finding.ts';
 import { clocks } from '../network/rules.ts';
 import { unwritableDisks } from '../node/machine.ts';
@@ -15,6 +16,8 @@ const LOW = { bytes: 512 * MIB, share: 0.05 } as const;
 const SLOW_MS = 1_000;
 /** Clocks that a time server over the internet sets may differ by less. Milliseconds. */
 const CLOCK_WARNING_MS = 500;
+
+const FREE_SPACE = 'Delete or move files on that disk. The command of the finding lists its largest directories.';
 
 const freeSpace = (folder: string): Remedy => ({
   text: 'Delete or move files on that disk. The command lists its largest directories.',
@@ -35,7 +38,11 @@ const remount = (folder: string, node: string): Remedy => ({
   isManual: true,
 });
 
-const unwritable = (id: string, state: string, advise: (folder: string, node: string) => Remedy): Entry => ({
+const unwritable = (
+  id: string,
+  state: string,
+  advise: (folder: string, node: string) => Remedy,
+): Omit<Entry, 'fixSummary'> => ({
   needs: ['disks'],
   impact: 'redundancy',
   explains: ['disk-low'],
@@ -45,8 +52,8 @@ const unwritable = (id: string, state: string, advise: (folder: string, node: st
       listOnce(valueOf(observation.disks) ?? [], ({ device }) => device).flatMap((disk) =>
         unwritableDisks({ disks: [disk], hostname: name })
           .filter((found) => found.id === id)
-          .map(({ evidence, message, remedy }) => ({
-            message,
+          .map(({ evidence, lead, remedy }) => ({
+            message: `On ${name}, ${lowerFirst(lead)}`,
             summary: 'Disk fault',
             nodes: [name],
             evidence,
@@ -94,6 +101,8 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
     needs: ['treeFiles'],
     explanation:
       'A configuration file in /etc/pve, such as storage.cfg, jobs.cfg or a guest file, has an invalid line.',
+    fixSummary:
+      'Correct the line that the finding names. `pvecm history FILE` lists the previous versions of the file.',
     find(hosts) {
       const files = hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.treeFiles)?.faulty ?? []).map((file) => ({ ...file, node: name })),
@@ -101,7 +110,7 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
       return listOnce(files, ({ path }) => path).map(({ faults, node, path }) => ({
         message: `/etc/pve/${path} has ${verbFor(faults, 'an error', 'errors')}.`,
         subjects: [path],
-        evidence: faults.map((fault) => ({ node, text: `${fault.replace(/^./, (letter) => letter.toUpperCase())}.` })),
+        evidence: faults.map((fault) => ({ node, text: toSentence(fault) })),
         remedy: {
           text: 'Correct the file. Previous versions are in its history.',
           command: `pvecm history ${quote(path)}`,
@@ -112,6 +121,8 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
   'tree-hangs': {
     severity: 'error',
     explanation: 'Programs that access /etc/pve on a node are blocked.',
+    fixSummary:
+      'Check the log on that node. Possible causes are a stalled pmxcfs, an unresponsive disk, and a network that drops large packets.',
     ...onEachHost('treeHang', (seen, { name, observation }) => ({
       message: `/etc/pve hangs on ${name}: programs that access it are blocked.`,
       seen,
@@ -123,10 +134,15 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
       },
     })),
   },
-  'disk-read-only': unwritable('disk-read-only', 'read-only', remount),
-  'disk-full': unwritable('disk-full', 'full', freeSpace),
+  'disk-read-only': {
+    ...unwritable('disk-read-only', 'read-only', remount),
+    fixSummary:
+      'Check the kernel log with `dmesg`. After disk errors, fix the disk and reboot. If there are none, remount the file system with the command of the finding.',
+  },
+  'disk-full': { ...unwritable('disk-full', 'full', freeSpace), fixSummary: FREE_SPACE },
   'disk-low': {
     explanation: 'A disk that holds cluster data or logs has less than 5% and 512 MiB free.',
+    fixSummary: FREE_SPACE,
     ...onEachHost('disks', (disks, { name }) => {
       const low = disks.find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
       if (low === undefined) return false;
@@ -140,6 +156,7 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
   },
   'disk-slow': {
     explanation: 'A write to the disk that holds cluster data takes a second or more.',
+    fixSummary: 'Keep backups and guests off that disk, and check the kernel log for disk errors.',
     ...onEachHost('diskWait', ({ folder, how, ms }, { name }) => {
       const message = `The disk that holds ${folder} on ${name} is slow: a write takes ${seconds(ms)} or more.`;
       const text = 'Keep backups and guests off that disk, and check the kernel log for disk errors.';
@@ -150,6 +167,7 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
     check: 'recovery',
     needs: ['cephFlags'],
     explanation: 'Ceph has the noout flag for OSDs that are up, and no running rolling update has set it.',
+    fixSummary: 'When the maintenance is finished, unset the flag with the command of the finding.',
     find(hosts, { nodes }) {
       const flags = hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.cephFlags) ?? []).map((flag) => ({ ...flag, node: name })),
@@ -175,6 +193,8 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
   clock: {
     needs: ['clockOffset'],
     explanation: 'The clocks of the nodes differ.',
+    fixSummary:
+      'Check the time service with `timedatectl status`. The finding is a note from a difference of 0.1 seconds, a warning from 0.5 seconds, and an error from 2 seconds.',
     find: findDifferingClocks,
   },
 });

@@ -68,9 +68,41 @@ function findMissingEvidence(hosts: readonly HostFacts[], facts: Facts): string 
     : `no node reports whether pve-cluster is running on ${listed(namesOf(unseen))}.`;
 }
 
+function describeLostContact({ nodes }: Facts): Occurrence {
+  const lost = nodes.flatMap(({ entry }) => (entry?.contact === 'unreachable' ? entry : []));
+  if (lost.length === 0)
+    return {
+      message: 'The app is not connected to any node.',
+      remedy: 'Check the connection of each node under Hosts.',
+    };
+  if (lost.every(({ responds }) => responds === true))
+    return {
+      message: 'The nodes refuse SSH connections.',
+      remedy: 'Check that the SSH server is running on the nodes, and that no firewall rejects this computer.',
+    };
+  return {
+    message: 'SSH is not responding on any node.',
+    remedy: 'Check that the nodes are powered on, and that this computer can reach their network.',
+  };
+}
+
+/** All other facts are old then, so catalogue.ts runs no other entry. */
+export const NO_CONTACT: Fault = {
+  id: 'no-contact',
+  check: 'quorum',
+  needs: [],
+  severity: 'error',
+  impact: 'unknown',
+  explanation: 'No node responds to the app. The cluster may still be running.',
+  fixSummary:
+    'Check that the nodes are powered on, that their SSH server is running, and that this computer can reach their network. The app reconnects by itself.',
+  find: (_hosts, facts) => (facts.cluster.reporter.isLive ? [] : describeLostContact(facts)),
+};
+
 const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice' } as const;
 
 export const MISSING_FACT_FAULTS: readonly Fault[] = [
+  NO_CONTACT,
   {
     ...MISSING,
     id: 'state-unknown',
@@ -78,6 +110,8 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     severity: 'warning',
     impact: 'unknown',
     explanation: 'The app cannot tell whether the cluster has quorum, because too few nodes have reported their state.',
+    fixSummary:
+      'Add the other nodes under *Hosts*. If they are connected already, check their load and `journalctl -b -u corosync`.',
     find: (_hosts, facts) => (isQuorumUnknown(facts) ? describeUnknownState(facts) : []),
   },
   {
@@ -88,6 +122,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     impact: 'unknown',
     during: ['restart'],
     explanation: 'A check has no result, because a tool that it needs, such as crm_mon, has not responded on a node.',
+    fixSummary: 'Check the load of the node that the finding names, and whether that tool hangs there.',
     find(hosts, facts) {
       if (facts.cluster.isPartial) return facts.cluster.quorum.quorate ? describeUnknownHealth(facts) : [];
       const reason = findMissingEvidence(hosts, facts);
@@ -100,30 +135,33 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     ...MISSING,
     id: 'unreachable',
     explanation: 'The app has lost its connection to a node.',
+    fixSummary: 'Check that the node is running and that SSH works. The app reconnects by itself.',
     find: (_hosts, facts) =>
       // The other agents report the state of a node with our agent.
       facts.hosts.flatMap(({ isLive, name, observation }) =>
         isLive || hasAgent(observation)
           ? []
-          : { message: `${name} is unreachable. Its last known state is shown.`, nodes: [name] },
+          : { message: `${name} is unreachable.`, detail: 'Its last known state is shown.', nodes: [name] },
       ),
   },
   {
     ...MISSING,
     id: 'gaps',
     explanation: 'Some commands on a node have failed or timed out.',
+    fixSummary: 'Check the load of that node, and run the commands that the finding names there.',
     find: (hosts) =>
       withoutAgentFaults(hosts).flatMap(({ name, observation }) => {
-        const gaps = runsDaemon(observation, 'corosync') ? listGaps(observation) : [];
-        return gaps.length === 0
+        const [gap, ...more] = runsDaemon(observation, 'corosync') ? listGaps(observation) : [];
+        return gap === undefined
           ? []
-          : { message: `${name} returned incomplete data: ${gaps.join(' ')}`, nodes: [name] };
+          : { message: `${name} returned incomplete data: ${gap}`, detail: more.join(' '), nodes: [name] };
       }),
   },
   {
     ...MISSING,
     id: 'unseen',
     explanation: 'A node of the cluster is not in the app’s list of hosts.',
+    fixSummary: 'Add the node under *Hosts*.',
     find(_hosts, facts) {
       // Our agents compare their files among themselves.
       if (!facts.hasHostList || isAgentCluster(facts) || facts.cluster.isPartial) return [];

@@ -72,6 +72,7 @@ function findDifferingMtus(hosts: Hosts, facts: Facts, link: number): Occurrence
   return {
     message: `The MTU of link ${link} differs: ${sizes}.`,
     subjects: [linkSubject(link)],
+    links: [link],
     nodes: groups.slice(0, -1).flatMap(([, some]) => some.map(({ node }) => node)),
     evidence: groups.flatMap(([, some]) =>
       some.map(({ card, mtu, node }) => ({ node, text: `${card} has MTU ${mtu}.` })),
@@ -109,9 +110,11 @@ function findLostLargePackets(hosts: Hosts, facts: Facts, link: number): Occurre
   if (ways.length === 0) return [];
   const common = (ways[0]?.ends ?? []).filter((name) => ways.every(({ ends }) => ends.includes(name)));
   const where = common.length === 0 ? '' : ` ${common.length === 1 ? 'of' : 'between'} ${listed(common)}`;
-  const message = `Link ${link}${where} drops large packets but not small ones. All nodes may stay online while writes hang.`;
+  const message = `Link ${link}${where} drops large packets but not small ones.`;
   return {
     message,
+    detail: 'All nodes may stay online while writes hang.',
+    links: [link],
     nodes: common,
     evidence: ways.map(({ evidence }) => evidence),
     remedy: `${MTU_REMEDY} If a switch cannot carry larger packets, set ${USUAL_MTU} on all nodes.`,
@@ -156,7 +159,8 @@ function findSharing(
     ? 'The competing traffic delays cluster traffic, and nodes may drop out of the cluster.'
     : 'At least one other cluster link is not affected by the load on the shared NIC.';
   return onNodes(sharing, (names) => ({
-    message: `Cluster traffic shares a NIC with ${load} on ${names}. ${harm}`,
+    message: `Cluster traffic shares a NIC with ${load} on ${names}.`,
+    detail: harm,
     severity: lacksFreeLink ? 'warning' : 'info',
     evidence: sharing.flatMap(({ name, shared }) => shared.map(({ text }) => ({ node: name, text }))),
     remedy: lacksFreeLink
@@ -258,20 +262,33 @@ const NETWORK = { check: 'quorum', needs: ['interfaces'] } as const;
 export const NETWORK_FAULTS = onDemand(NETWORK, {
   mtu: {
     explanation: 'The MTUs on a link differ, or the link drops large packets.',
+    fixSummary:
+      'Set the same MTU on all interfaces and switch ports of that link. If a switch cannot carry larger packets, use 1500 on all nodes.',
     find: (hosts, facts) =>
       linksOf(facts).flatMap(
         (link) => findDifferingMtus(hosts, facts, link) ?? findLostLargePackets(hosts, facts, link),
       ),
   },
   // The network test reports these two: network/rules.ts.
-  latency: { explanation: 'Packets between the nodes are delayed, or pass a router.' },
-  'network-untested': { impact: 'unknown', explanation: 'The network test could not measure a host or a path.' },
+  latency: {
+    explanation: 'Packets between the nodes are delayed, or pass a router.',
+    fixSummary:
+      'Give the cluster a network that no other traffic loads, with all nodes in one subnet. See [Move Corosync to another network](guides/move-network.md).',
+  },
+  'network-untested': {
+    impact: 'unknown',
+    explanation: 'The network test could not measure a host or a path.',
+    fixSummary:
+      'Fix the reason that the finding gives, such as a missing connection to the host or a blocked test port, and run the test again.',
+  },
   storage: {
     explanation: 'Cluster traffic shares a NIC with NFS, iSCSI, Ceph, SMB or NVMe/TCP.',
+    fixSummary: '[Add a link](guides/add-link.md) on a dedicated NIC, and give it the highest `knet_link_priority`.',
     find: (hosts, facts) => findSharing(hosts, facts, 'storage', storageUses),
   },
   migration: {
     explanation: 'Cluster traffic shares a NIC with migration.',
+    fixSummary: '[Add a link](guides/add-link.md) on a dedicated NIC, and give it the highest `knet_link_priority`.',
     // One NIC for all is how a cluster begins, so only a network that somebody chose for migration is worth a warning.
     find: (hosts, facts) =>
       findSharing(hosts, facts, 'migration', (host) => migrationUses(facts, host)).map((found) =>
@@ -286,12 +303,15 @@ export const NETWORK_FAULTS = onDemand(NETWORK, {
     impact: 'redundancy',
     explanation:
       'The migration setting in datacenter.cfg is invalid, or a node has no address in the migration or replication network.',
+    fixSummary:
+      'Correct the line `migration:` or `replication:` in `/etc/pve/datacenter.cfg`, or give every node an address in its network.',
     find: findMigrationSetting,
   },
   'one-link': {
     needs: [],
     severity: 'info',
     explanation: 'There is one link, or all links use one NIC.',
+    fixSummary: '[Add a link](guides/add-link.md) that uses another NIC and another switch.',
     find: findSingleLink,
   },
 });

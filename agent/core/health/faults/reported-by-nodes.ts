@@ -7,60 +7,102 @@ import { annotate, type Fault } from './fault.ts';
 
 const OF_NODE = { needs: [], severity: 'error', impact: 'redundancy', isInHeadline: true } as const;
 
-const entry = (id: string, check: CheckId, explanation: string, more: Partial<Fault> = {}): Fault => ({
-  ...OF_NODE,
-  id: `node-${id}`,
-  check,
-  explanation,
-  ...more,
-});
-
 /** Only the node itself can see these. */
 export const NODE_FAULTS: readonly Fault[] = [
-  entry(
-    'failed',
-    'quorum',
-    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) has stopped or does not start.',
-    {
-      fix: 'repair',
-    },
-  ),
-  entry(
-    'starting',
-    'quorum',
-    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is starting.',
-    { allowsChanges: true },
-  ),
-  entry(
-    'silent',
-    'quorum',
-    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is running, but is not responding.',
-    {
-      precedesRepair: true,
-    },
-  ),
-  entry(
-    'port-taken',
-    'quorum',
-    'Corosync or the Ringmaster agent’s bundled engine cannot use its UDP port, usually because another program has taken it.',
-    { precedesRepair: true },
-  ),
-  entry(
-    'trouble',
-    'configuration',
-    'The Ringmaster agent on a node reports a fault that has no entry of its own in this list.',
-  ),
-  entry('database-damaged', 'configuration', 'pmxcfs cannot open its database.', { fix: 'repair' }),
-  entry('not-mounted', 'configuration', 'pmxcfs is running, but /etc/pve is not mounted.', {
+  {
+    ...OF_NODE,
+    id: 'node-failed',
+    check: 'quorum',
+    explanation:
+      'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) has stopped or does not start.',
+    fixSummary: '*Repair…* starts the service. If it fails again, `pvecm status` on that node shows why.',
+    fix: 'repair',
+  },
+  {
+    ...OF_NODE,
+    id: 'node-starting',
+    check: 'quorum',
+    explanation: 'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is starting.',
+    fixSummary: 'Wait a minute. If it does not finish starting, `journalctl -b -e` on that node shows what delays it.',
+    allowsChanges: true,
+  },
+  {
+    ...OF_NODE,
+    id: 'node-silent',
+    check: 'quorum',
+    explanation:
+      'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is running, but is not responding.',
+    fixSummary: '*Repair…* resumes the process if it is suspended, or restarts it.',
+    precedesRepair: true,
+  },
+  {
+    ...OF_NODE,
+    id: 'node-port-taken',
+    check: 'quorum',
+    explanation:
+      'Corosync or the Ringmaster agent’s bundled engine cannot use its UDP port, usually because another program has taken it.',
+    fixSummary:
+      '*Repair…* stops that program after your confirmation, and restarts Corosync or the bundled engine. If the program is a service, also disable it or give it another port.',
+    precedesRepair: true,
+  },
+  {
+    ...OF_NODE,
+    id: 'node-trouble',
+    check: 'configuration',
+    explanation: 'The Ringmaster agent on a node reports a fault that has no entry of its own in this list.',
+    fixSummary: 'Follow the advice in the finding.',
+  },
+  {
+    ...OF_NODE,
+    id: 'node-database-damaged',
+    check: 'configuration',
+    explanation: 'pmxcfs cannot open its database.',
+    fixSummary:
+      '*Repair…* moves the database aside, and the node fetches `/etc/pve` from the others. See [Corrupt database](recovery.md#corrupt-database).',
+    fix: 'repair',
+  },
+  {
+    ...OF_NODE,
+    id: 'node-not-mounted',
+    check: 'configuration',
+    explanation: 'pmxcfs is running, but /etc/pve is not mounted.',
+    fixSummary:
+      'The finding gives the reason, such as a missing `/dev/fuse`. *Repair…* restarts pmxcfs, which mounts the directory again.',
     allowsChanges: true,
     precedesRepair: true,
-  }),
-  entry('local-mode', 'configuration', 'The pmxcfs of the Ringmaster agent was started by hand with the option -l.', {
+  },
+  {
+    ...OF_NODE,
+    id: 'node-local-mode',
+    check: 'configuration',
+    explanation: 'The pmxcfs of the Ringmaster agent was started by hand with the option -l.',
+    fixSummary:
+      '*Repair…* ends that process and starts the service. If the cluster has changed files meanwhile, its copy of `/etc/pve` wins, and the local changes are set aside.',
     precedesRepair: true,
-  }),
-  entry('backup-failed', 'configuration', 'The database of /etc/pve cannot be backed up.'),
-  entry('address-broadcast', 'reboot', 'The address of the node is the broadcast address of its network.'),
-  entry('folder-missing', 'reboot', 'A folder that corosync.conf names does not exist.', { precedesRepair: true }),
+  },
+  {
+    ...OF_NODE,
+    id: 'node-backup-failed',
+    check: 'configuration',
+    explanation: 'The database of /etc/pve cannot be backed up.',
+    fixSummary:
+      'Fix the cause that the finding names, which is usually a full disk under `/var/lib/ringmaster/tree/backup`.',
+  },
+  {
+    ...OF_NODE,
+    id: 'node-address-broadcast',
+    check: 'reboot',
+    explanation: 'The address of the node is the broadcast address of its network.',
+    fixSummary: 'Check the prefix length with `ip address`, and correct it in the network configuration.',
+  },
+  {
+    ...OF_NODE,
+    id: 'node-folder-missing',
+    check: 'reboot',
+    explanation: 'A folder that corosync.conf names does not exist.',
+    fixSummary: '*Repair…* creates the directory. Corosync does not start without it.',
+    precedesRepair: true,
+  },
 ];
 
 /**
@@ -96,7 +138,7 @@ export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check
 function findEntry(reported: string): Fault | undefined {
   if (!Object.hasOwn(SAME_FAULTS, reported)) return NODE_FAULTS.find(({ id }) => id === `node-${reported}`);
   const [id = '', check = 'quorum', fix] = SAME_FAULTS[reported] ?? [];
-  return { ...OF_NODE, id, check, explanation: '', ...(fix && { fix }) };
+  return { ...OF_NODE, id, check, explanation: '', fixSummary: '', ...(fix && { fix }) };
 }
 
 const PARTS: Readonly<

@@ -3,17 +3,16 @@ import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { describeStoreFaults, adviseOnStoreFaults, storeFixOf } from '../node/store-fault.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
 import { lacksAgent } from './agent.ts';
 import { startCorosyncInTime } from './avert-reset.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
-import { quoteLog } from '../cluster/tool-output.ts';
+import { findQuote, quoteLog } from '../cluster/tool-output.ts';
 import { listOmittedNodes } from './partitions.ts';
 import { startPveCluster, restartPveCluster } from './pmxcfs-fixes.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 import { onNodes, type Fault } from './fault.ts';
-import type { Evidence } from '../finding.ts';
+import type { Details, Evidence, Remedy } from '../finding.ts';
 import {
   corosyncMajorOf,
   hasSystemd,
@@ -26,26 +25,36 @@ import {
   usesPacemaker,
 } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
-import { findOutdatedNodes, hasInvalidCopy, describeCorrection, describeFirstError } from '../cluster/conf-faults.ts';
+import {
+  findOutdatedNodes,
+  hasInvalidCopy,
+  describeCorrection,
+  describeFirstError,
+  withReason,
+} from '../cluster/conf-faults.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { toRemedy } from './reported-by-nodes.ts';
 
+const INSTALL_COROSYNC: Remedy = {
+  text: 'Corosync is not installed there. Install it, or remove the node from the cluster.',
+};
+
 /** Advises a plain start only where nothing is known to prevent it. */
-function describeStart(facts: Facts, host: HostFacts): string {
+function describeStart(facts: Facts, host: HostFacts): Remedy {
   const { name, observation } = host;
   if (
     observation.software.state === 'known' &&
     corosyncMajorOf(observation) === null &&
     valueOf(observation.units)?.['corosync'] === undefined
   )
-    return 'Corosync is not installed there. Install it, or remove the node from the cluster.';
+    return INSTALL_COROSYNC;
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(name) === true)
-    return `corosync.conf differs from the cluster’s version. ${outdated.remedy}`;
-  if (hasInvalidCopy(observation)) return `corosync.conf is invalid. ${describeCorrection(facts, host)}`;
+    return withReason('corosync.conf differs from the cluster’s version.', outdated.remedy);
+  if (hasInvalidCopy(observation)) return withReason('corosync.conf is invalid.', describeCorrection(facts, host));
   const conf = valueOf(observation.diskConf);
   const error = corosyncMajorOf(observation) === 3 && conf !== null ? describeFirstError(conf) : null;
-  if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
+  if (error !== null) return withReason(`corosync.conf has an error in ${error}`, describeCorrection(facts, host));
   // Corosync alone would leave the node without its resources and its QDevice vote.
   const units = [
     'corosync',
@@ -58,11 +67,32 @@ function describeStart(facts: Facts, host: HostFacts): string {
       ? `"systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}"`
       : [];
   });
-  const first = unmask.length === 0 ? 'check "journalctl -b -u corosync"' : `run ${unmask.join(' and ')}`;
+  const first = unmask.length === 0 ? 'Check "journalctl -b -u corosync"' : `Run ${unmask.join(' and ')}`;
   const start = hasSystemd(observation)
     ? `${first} on the affected nodes, then run "systemctl start ${units.join(' ')}".`
-    : `run "${units.map((unit) => `service ${unit} start`).join(' && ')}" on the affected nodes.`;
-  return `${USE_REPAIR} By hand: ${start}`;
+    : `Run "${units.map((unit) => `service ${unit} start`).join(' && ')}" on the affected nodes.`;
+  return { text: '', byHand: start };
+}
+
+/** The lines with which Corosync and pmxcfs give up. */
+const LAST_WORDS = {
+  corosync: [
+    'corosync',
+    /parser? error|failed to parse node address|appears twice|Can't read file|Could not (?:open|read) \S*authkey|Could only read|Received config version/,
+  ],
+  'pve-cluster': ['pmxcfs', /\[(?:main|database)\] crit: (?!memdb_open failed)/],
+} as const;
+
+/** The log of a unit that was stopped on purpose may still have an earlier failure. */
+function quoteFailure(
+  hosts: readonly Pick<HostFacts, 'name' | 'observation'>[],
+  unit: keyof typeof LAST_WORDS,
+): Pick<Details, 'quote'> {
+  const [tool, pattern] = LAST_WORDS[unit];
+  const [quote] = hosts
+    .filter(({ observation }) => valueOf(observation.units)?.[unit]?.state === 'failed')
+    .flatMap((host) => findQuote(host, unit, tool, pattern) ?? []);
+  return quote === undefined ? {} : { quote };
 }
 
 const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
@@ -81,6 +111,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     needs: ['diskConf'],
     explains: ['stopped', 'node-absent'],
     explanation: 'A node has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
+    fixSummary:
+      "Use *Repair…*. On Proxmox VE, do not just copy the file, because the node's outdated `/etc/pve` could then replace the cluster's.",
     find: (hosts) =>
       strandedOf(hosts).map(({ node: { name }, source, version, hasMoved, clusterVersion }) => {
         const loaded = runningKeysOf(source.observation).get('totem.config_version');
@@ -99,8 +131,14 @@ export const SERVICE_FAULTS: readonly Fault[] = [
           ],
           // Proxmox VE keeps the config.db with the most changes, which may be that of this node. The repair compares them first.
           remedy: !isShared
-            ? `Corosync exits on ${name} whenever it meets the other nodes. ${USE_REPAIR} By hand: copy /etc/corosync/corosync.conf from ${source.name} to ${name}, and then start or restart the cluster services there.`
-            : `${canRejoin ? '' : `Corosync on ${source.name} still uses the old address of ${name}. `}Do not just copy the file: the node's /etc/pve could then replace the cluster's. ${USE_REPAIR}`,
+            ? {
+                text: `Corosync exits on ${name} whenever it meets the other nodes.`,
+                byHand: `Copy /etc/corosync/corosync.conf from ${source.name} to ${name}, and then start or restart the cluster services there.`,
+              }
+            : {
+                text: canRejoin ? '' : `Corosync on ${source.name} still uses the old address of ${name}.`,
+                doNot: "Do not just copy the file: the node's /etc/pve could then replace the cluster's.",
+              },
         };
       }),
   },
@@ -112,6 +150,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['restart'],
     explains: ['node-failed', 'node-absent'],
     explanation: 'Corosync is not running on a node.',
+    fixSummary:
+      '*Repair…* corrects what keeps Corosync from starting, and starts it. On the node, `journalctl -b -u corosync` shows why it stopped. While quorum is forced, [protect the data first](guides/lost-quorum.md#bring-the-other-nodes-back).',
     find(hosts, facts) {
       // Our agent knows why its engine is down, and faults/agent.ts reports an agent that cannot tell.
       const stopped = hosts.filter(
@@ -121,18 +161,21 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       // A stranded node needs more than a start, so it is kept apart from the others.
       const stranded = stopped.length === 0 ? [] : strandedOf(hosts).map(({ node }) => node);
       const urgent = stopped.length === 0 ? null : startCorosyncInTime(facts);
-      const groups = Map.groupBy(stopped, (host) => {
+      const adviseOn = (host: HostFacts): Remedy | null => {
         if (urgent?.names.includes(host.name) === true) return urgent.remedy;
         return stranded.includes(host) ? null : describeStart(facts, host);
-      });
-      return [...groups].flatMap(([remedy, some]) =>
+      };
+      const advised = stopped.map((host) => ({ ...host, remedy: adviseOn(host) }));
+      return [...Map.groupBy(advised, ({ remedy }) => JSON.stringify(remedy)).values()].flatMap((some) =>
         onNodes(some, (names) => ({
           message: `Corosync is not running on ${names}.`,
           evidence: [
             ...seenOn(some, 'No corosync process was found.'),
             ...some.flatMap((host) => quoteLog(host, 'corosync')),
           ],
-          remedy,
+          ...quoteFailure(some, 'corosync'),
+          remedy: some[0]?.remedy ?? null,
+          ...(some[0]?.remedy === INSTALL_COROSYNC && { fix: 'remedy' }),
         })),
       );
     },
@@ -147,6 +190,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explains: ['ha-stopped'],
     explanation:
       'Corosync is running on a node, but Pacemaker is not. The others list it as pending, and do not recover its resources.',
+    fixSummary: 'Check `journalctl -b -u pacemaker` on that node. *Repair…* starts Pacemaker.',
     find(hosts, facts) {
       const { cluster } = facts;
       const omitted = listOmittedNodes(facts);
@@ -159,7 +203,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
             managerOfHost(host) === 'pacemaker' && runsDaemon(host, 'corosync') && !runsDaemon(host, 'pacemakerd'),
         );
       return onNodes(stopped, (names) => ({
-        message: `Pacemaker is not running on ${names}. Resources cannot run there, and failover may be blocked.`,
+        message: `Pacemaker is not running on ${names}.`,
+        detail: 'Resources cannot run there, and failover may be blocked.',
         severity: stopped.every((host) => nodeOf(host)?.inStandby === true) ? 'warning' : 'error',
         evidence: [
           ...seenOn(stopped, 'corosync is running, but pacemakerd is not.'),
@@ -167,7 +212,10 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         ],
         remedy:
           omitted.length > 0
-            ? `Do not start Pacemaker yet: the running nodelist lacks ${listed(omitted)}, which Pacemaker may then fence. Correct the nodelist first.`
+            ? {
+                text: 'Correct the nodelist first.',
+                doNot: `Do not start Pacemaker yet: the running nodelist lacks ${listed(omitted)}, which Pacemaker may then fence.`,
+              }
             : 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
       }));
     },
@@ -180,17 +228,20 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['restart'],
     explains: PMXCFS_EFFECTS,
     explanation: 'pve-cluster is not running on a node, so it has no /etc/pve.',
+    fixSummary: '*Repair…* starts `pve-cluster`. If it does not start, `journalctl -b -u pve-cluster` shows why.',
     precedesRepair: true,
     find: (_hosts, { nodes }) => [
       ...listProxmoxNodes({ nodes })
         .filter(({ observation }) => observation.pmxcfs.state === 'absent')
         .map(({ name, observation, state }) => ({
-          message: `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`,
+          message: `/etc/pve is not mounted on ${name}: pve-cluster is not running.`,
+          detail: 'No guest can be started or changed there.',
           nodes: [name],
           evidence: [
             { node: name, text: 'No running pmxcfs serves /etc/pve.' },
             ...quoteLog({ name, observation }, 'pve-cluster'),
           ],
+          ...quoteFailure([{ name, observation }], 'pve-cluster'),
           remedy: startPveCluster({ nodes }, { name, observation, state }),
         })),
       // Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node.
@@ -214,6 +265,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     check: 'configuration',
     needs: ['agent'],
     explanation: 'A node is online, but cannot store changes to /etc/pve.',
+    fixSummary:
+      'Follow the finding, which names the reason. If the disk is full, free some space, and the node resumes by itself.',
     fix: 'remedy',
     find: (_hosts, { cluster, hosts }) =>
       listStoreFaults(cluster.nodes)
@@ -234,6 +287,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['membership'],
     explanation:
       'A QDevice was only partly removed: its client is still set up on a node, but corosync.conf no longer has a QDevice.',
+    fixSummary: '*Repair…* disables the client and deletes its certificates.',
     fix: 'repair',
     find(hosts) {
       // Outside Proxmox VE the package is often installed with the others, and its service fails at every boot.
@@ -247,7 +301,11 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       });
       return onNodes(left, (names) => ({
         message: `corosync-qdevice.service is still set up on ${names}, but corosync.conf has no QDevice.`,
-        remedy: `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there, and delete /etc/corosync/qdevice/net/nssdb on all nodes.`,
+        remedy: {
+          text: 'A QDevice was only half removed, or never set up.',
+          byHand:
+            'Run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there, and delete /etc/corosync/qdevice/net/nssdb on all nodes.',
+        },
       }));
     },
   },
@@ -259,6 +317,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     severity: 'warning',
     during: ['membership'],
     explanation: 'A cluster service is masked. It keeps running, but systemd cannot start it again.',
+    fixSummary: '*Repair…* unmasks the service.',
     find: (hosts) =>
       Object.entries({
         corosync: (host: Observation) => !usesBundledEngine(host),
@@ -273,7 +332,10 @@ export const SERVICE_FAULTS: readonly Fault[] = [
           ),
           (names) => ({
             message: `${unit}.service is masked on ${names}, so systemd cannot start it.`,
-            remedy: `${USE_REPAIR} By hand: run "systemctl unmask ${unit}" and "systemctl unmask --runtime ${unit}" there.`,
+            remedy: {
+              text: '',
+              byHand: `Run "systemctl unmask ${unit}" and "systemctl unmask --runtime ${unit}" there.`,
+            },
           }),
         ),
       ),

@@ -40,5 +40,7 @@ export const SET_ASIDE: Fault = {
   severity: 'warning',
   impact: 'advice',
   explanation: 'Two partitions have both changed /etc/pve, and the merge has kept the changes of only one.',
+  fixSummary:
+    'Click *Review files…*, restore the files that you need, and dismiss the warning. See [Set-aside changes](file-system.md#set-aside-changes).',
   find: (_hosts, { nodes }) => listOpenMerges(nodes.flatMap((node) => agentOf(node) ?? [])).map(describeSetAside),
 };

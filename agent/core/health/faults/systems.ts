@@ -71,7 +71,8 @@ function mixedPackage(subject: string, ...names: readonly string[]): Entry {
   const listUsed = ({ observation }: HostFacts): string[] => names.filter((name) => usedPackageOf(observation, name));
   const read = (host: HostFacts): string | null => usedPackageOf(host.observation, listUsed(host)[0] ?? '');
   const text = 'Update the outdated nodes.';
-  return withRemedy(mixed(subject, read, text), (hosts) => {
+  const fixSummary = 'Update the outdated nodes one at a time, and restart their cluster services.';
+  return withRemedy({ ...mixed(subject, read, text), fixSummary }, (hosts) => {
     const isOutdated = (own: string | null): boolean =>
       own !== null && hosts.some((other) => isOlder(own, read(other) ?? own));
     return updatePackages(hosts, (host) => (isOutdated(read(host)) ? listUsed(host) : []), text);
@@ -143,6 +144,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     needs: ['hostSettings'],
     severity: 'warning',
     explanation: 'A program of the QDevice’s heuristics cannot be run.',
+    fixSummary: 'Install the program on every node and make it executable, or correct its path in `corosync.conf`.',
     find: (hosts) =>
       withEvidence(hosts, describeMissingHeuristics, (names) => ({
         message: `A heuristic of the QDevice cannot run on ${names}, so that side loses every tie.`,
@@ -153,6 +155,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     needs: ['software'],
     severity: 'warning',
     explanation: 'Corosync, Pacemaker or sbd is older than SUSE supports.',
+    fixSummary: 'Update the packages, or the operating system if it has no newer ones.',
     find: (hosts) =>
       withEvidence(hosts, describeUnsupported, (names) => ({
         message: `The cluster software on ${names} is too old, or is a build with known defects.`,
@@ -166,6 +169,8 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
   'corosync-defect': {
     needs: ['software'],
     explanation: 'A Corosync package of Proxmox has a known defect.',
+    fixSummary:
+      'Update `corosync` to 3.1.10-pve3 or later. Proxmox VE 8 has no fixed package, so there change `corosync.conf` only while all nodes are online.',
     find: (hosts) =>
       withEvidence(hosts, describeDefect, (names) => ({
         message: `Corosync on ${names} has a known defect: a node that boots with an older config_version can hang /etc/pve on all nodes.`,
@@ -175,6 +180,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
   'time-service': {
     needs: ['hostSettings'],
     explanation: 'No time service is running on a node.',
+    fixSummary: 'Install and start chrony.',
     find: (hosts) =>
       withEvidence(hosts, describeTimeService, (names) => ({
         message: `No time service is running on ${names}, so the clocks will drift apart.`,
@@ -192,11 +198,14 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     'Update the outdated nodes: a running VM may fail to migrate to an older QEMU version.',
   ),
   'time-zones': withRemedy(
-    mixed(
-      'time zones',
-      (host) => settingsOf(host)?.utcOffset?.replace(/^/, 'UTC'),
-      'Set the same zone with "timedatectl set-timezone", so that logs and scheduled jobs agree.',
-    ),
+    {
+      ...mixed(
+        'time zones',
+        (host) => settingsOf(host)?.utcOffset?.replace(/^/, 'UTC'),
+        'Set the same zone with "timedatectl set-timezone", so that logs and scheduled jobs agree.',
+      ),
+      fixSummary: 'Set the same zone with `timedatectl set-timezone`, so that logs and scheduled jobs agree.',
+    },
     useSameZone,
   ),
   'mixed-sbd': mixedPackage('sbd versions', 'sbd'),

@@ -60,7 +60,8 @@ function findLongPauses(hosts: Hosts): Occurrence | [] {
   const { counts, ms, name, token } = longest;
   const raise = adviseToken(hosts, Math.ceil((ms * 1.25) / 1000) * 1000);
   return {
-    message: `The cluster engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`,
+    message: `The cluster engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}.`,
+    detail: 'A node drops out of the cluster if it pauses for longer than the timeout.',
     severity: counts ? 'warning' : 'info',
     nodes: [...new Set(pauses.map((pause) => pause.name))],
     evidence: pauses.map((pause) => ({
@@ -80,6 +81,7 @@ export const TOKEN_FAULTS = onDemand(TOKEN, {
   'token-long': {
     needs: ['proxmoxHa'],
     explanation: 'The token and consensus timeouts together come close to the watchdog timeout of Proxmox VE.',
+    fixSummary: 'Lower `token` or `token_coefficient`. See [Recovery time](ha-and-fencing.md#recovery-time).',
     find(hosts) {
       const host = hosts.find(hasWatchdog);
       if (host === undefined) return [];
@@ -87,7 +89,8 @@ export const TOKEN_FAULTS = onDemand(TOKEN, {
       const { consensus, token } = timersOf(host);
       if (token + consensus <= RECOVERY_LIMITS_S.most * 1000) return [];
       return {
-        message: `After a failure, the cluster is blocked for ${seconds(token + consensus)}, but the ${by} watchdog resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`,
+        message: `After a failure, the cluster is blocked for ${seconds(token + consensus)}, but the ${by} watchdog resets a node after ${timeoutS} s.`,
+        detail: 'One failure may reset the healthy nodes too.',
         severity: token + consensus >= timeoutS * 1000 ? 'error' : 'warning',
         evidence: [
           {
@@ -107,6 +110,8 @@ export const TOKEN_FAULTS = onDemand(TOKEN, {
     needs: ['clock'],
     explanation:
       'Corosync or the Ringmaster agent’s bundled engine has stalled for about as long as the token timeout, or longer.',
+    fixSummary:
+      'Find out what stalled the node, such as a backup, swapping or a snapshot. If you cannot avoid it, [raise the token timeout](guides/token-timeout.md). The warning lasts for a day, unless you click *Dismiss*.',
     find: findLongPauses,
   },
 });

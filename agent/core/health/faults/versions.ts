@@ -21,8 +21,9 @@ export const mixed = (
   subject: string,
   read: (host: HostFacts, facts: Facts) => string | null | undefined,
   remedy: string,
-): Pick<Fault, 'explanation' | 'find'> => ({
+): Pick<Fault, 'explanation' | 'find' | 'fixSummary'> => ({
   explanation: `The nodes have different ${subject}.`,
+  fixSummary: remedy,
   find(_hosts, facts) {
     const groups = groupsBy(facts.hosts, (host) => read(host, facts) || null);
     const evidence = groups.map(([value, [node = '']]) => ({ node, text: `It reports ${value}.` }));
@@ -58,13 +59,15 @@ export const VERSION_FAULTS: readonly Fault[] = [
     severity: 'error',
     impact: 'redundancy',
     explanation: 'The nodes have different major versions of Corosync, which cannot form a cluster together.',
+    fixSummary:
+      'Bring all nodes to the same major version in one maintenance window. Until then, the app cannot change the cluster.',
     find(_hosts, facts) {
       const majors = listMajors(facts);
       if (majors.length < 2) return [];
-      const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupHosts(facts, usedVersionOf))}. These releases are incompatible.`;
+      const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupHosts(facts, usedVersionOf))}.`;
       const text =
         'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from this app.';
-      return { message, remedy: { text, command: 'corosync -v' } };
+      return { message, detail: 'These releases are incompatible.', remedy: { text, command: 'corosync -v' } };
     },
   },
   {
@@ -101,6 +104,8 @@ export const VERSION_FAULTS: readonly Fault[] = [
     ...VERSIONS,
     id: 'mixed-managers',
     explanation: 'Some nodes run Proxmox VE or Pacemaker, and others do not.',
+    fixSummary:
+      'Install and start the missing software, or remove those nodes from the cluster. A node that only adds a vote needs no change.',
     find(_hosts, facts) {
       const groups = groupHosts(facts, (host) => MANAGERS[managerOfHost(host)]);
       // Our agent installs Pacemaker on one node after the other.

@@ -24,6 +24,8 @@ export const VOTE_FAULTS = onDemand(VOTES, {
   'two-quorums': {
     severity: 'error',
     explanation: 'The quorum options allow two partitions to have quorum at once.',
+    fixSummary:
+      'Correct the option that the finding names under *Configuration*. Typical causes are an `expected_votes` that is too low, and `two_node` with more than two nodes.',
     find(hosts, { cluster }) {
       const host = hosts.find(({ observation }) => observation.diskConf.state === 'known');
       const fault = host && twoQuorumsOf(confOf(host), cluster.deciding === BUNDLED ? 'bundled' : 'corosync3');
@@ -37,6 +39,7 @@ export const VOTE_FAULTS = onDemand(VOTES, {
   },
   'no-witness': {
     explanation: 'The cluster has two nodes and no QDevice.',
+    fixSummary: '[Add a QDevice](guides/add-qdevice.md) on a third host.',
     find(hosts, { nodes }) {
       const host = hosts.find(({ observation }) => observation.diskConf.state === 'known');
       if (nodes.length !== 2 || host === undefined) return [];

@@ -1,5 +1,6 @@
 /** A health check: the assessment of a cluster whose observations also have the facts that are collected on demand. Pure. */
 import { listed } from '../../conf/named-node.ts';
+import { lowerFirst } from '../../typography.ts';
 import { assessCluster, type ObservedCluster } from '../cluster/assess.ts';
 import type { ObservedHost } from '../cluster/identify.ts';
 import { entryOf } from '../faults/catalogue.ts';
@@ -69,18 +70,14 @@ export function listNews({ findings }: Pick<Checkup, 'findings'>, live: readonly
 
 /** A node words its own findings for a reader who knows which node it is. Their evidence is its report. */
 function withNode(found: Finding): Finding {
-  const {
-    evidence,
-    message,
-    nodes: [node],
-    summary,
-  } = found;
+  const { detail, evidence, isFromNode, nodes, summary } = found;
+  const [node] = nodes;
   if (summary === undefined || node === undefined) return found;
+  const lead = isFromNode === true && detail === undefined ? `On ${node}, ${lowerFirst(found.lead)}` : found.lead;
   return {
     ...found,
-    message: message.includes(node)
-      ? message
-      : `On ${node}, ${message.replace(/^[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase())}`,
+    lead,
+    message: detail === undefined ? lead : `${lead} ${detail}`,
     evidence: evidence.length > 0 ? evidence : [{ node, text: `It reports: ${summary}.` }],
   };
 }

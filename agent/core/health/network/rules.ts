@@ -63,13 +63,13 @@ interface Found extends Said {
 
 function networkFinding(
   plan: TestedHosts,
-  { cells, hosts, id, link, message, remedy, severity }: Found,
+  { cells, detail = '', hosts, id, link, message, remedy, severity }: Found,
 ): NetworkFinding {
   const { name } = linkOf(plan, link ?? 0);
   const nodes = [...new Set([...hosts, ...cells.flatMap(({ from, to }) => [from, to])])].map(name);
   const evidence = cells.slice(0, MAX_EVIDENCE).flatMap((cell) => measurement(cell, name));
   return {
-    ...finding(id, severity, message, { nodes, evidence, remedy }),
+    ...finding(id, severity, message, { detail, nodes, evidence, remedy, ...(link !== null && { links: [link] }) }),
     fault: FAULT_OF_RULE[id],
     link,
     cells: cells.map((cell) => ({ from: cell.from, to: cell.to, link: cell.link })),
@@ -117,6 +117,7 @@ export const linksOf = ({ hosts }: Pick<TestedHosts, 'hosts'>): number[] =>
 
 interface Said {
   readonly message: string;
+  readonly detail?: string;
   readonly remedy: string;
 }
 
@@ -189,7 +190,8 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      message: `The network test could not be run ${place.words}${on.words}. Cluster traffic itself is not affected.`,
+      message: `The network test could not be run ${place.words}${on.words}.`,
+      detail: 'Cluster traffic itself is not affected.',
       remedy: `To run the measurement, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },
@@ -199,7 +201,8 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => cell.areAcksBlocked === true && !isCut(cell),
     say: (place, on) => ({
-      message: `There is no response on UDP port ${ACK_PORT} ${place.words}${on.words}. Writes to /etc/pve work, but are slower.`,
+      message: `There is no response on UDP port ${ACK_PORT} ${place.words}${on.words}.`,
+      detail: 'Writes to /etc/pve work, but are slower.',
       remedy: `Allow that port between the nodes, in both directions. If it is open, check with "ss -ulpn" that pmxcfs is listening on it.`,
     }),
   },

@@ -5,7 +5,7 @@ import type { InterfaceAddress, MachineLoad } from '../../tool-output/machine-qu
 import type { EngineStatus } from './engine-status.ts';
 import type { Hold } from './hold.ts';
 import { absent, known, knownOrAbsent, NOT_COLLECTED, unreadable } from './observation.ts';
-import type { AgentFacts, Fact, NodeStandby, Observation } from './observation.ts';
+import type { AgentFacts, Fact, NodeStandby, Observation, RejectedConf } from './observation.ts';
 
 /** The fields of NodeReport (agent/rpc/api.ts) that matter here. A command has only some of them. */
 export interface AgentReport extends Omit<ReportedState, 'engine'> {
@@ -16,6 +16,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly engine: EngineStatus | null;
   readonly fileSystem: AgentFacts['fileSystem'];
   readonly localConfigVersion: number | null;
+  readonly rejectedConf?: RejectedConf | null;
   readonly hold?: Hold | null;
   readonly underWay?: string | null;
   readonly apply?: { readonly version: number; readonly author: string; readonly phase?: string } | null;
@@ -41,6 +42,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
   const agent = {
     findings: engine === null ? [] : findingsIn({ ...report, engine }),
     diskVersion: report.localConfigVersion,
+    ...(report.rejectedConf && { rejectedConf: report.rejectedConf }),
     fileSystem: fileSystemIn(report.fileSystem),
     underWay: report.underWay ?? trial,
     ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),

@@ -151,10 +151,22 @@ export interface EmptiedTree {
   readonly backup?: OfferedBackup | null;
 }
 
+export interface RejectedConf {
+  readonly version: number | null;
+  /** The config_version of the file that this node uses instead; null when unknown. */
+  readonly runs: number | null;
+  readonly reason: string;
+  /** The line of the error, or null. */
+  readonly line: number | null;
+  /** Milliseconds since 1970, by this node's clock. */
+  readonly sinceMs: number;
+}
+
 export interface AgentFacts {
   /** The findings of the node itself, an outage first. */
   readonly findings: readonly NodeFinding[];
   readonly diskVersion: number | null;
+  readonly rejectedConf?: RejectedConf;
   /** Null while its pmxcfs does not run. */
   readonly fileSystem: {
     readonly synced: boolean;
