@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME`: measures a part of Ringmaster and a comparable program in the same run. Prints figures only: no figure makes it fail. */
 import { benchAddress } from './address.ts';
 import { benchApply } from './apply.ts';
+import { benchAssessment } from './assessment.ts';
 import { benchDrag } from './drag.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
@@ -23,6 +24,7 @@ import { benchWindow } from './window.ts';
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   address: benchAddress,
   apply: benchApply,
+  assessment: benchAssessment,
   drag: benchDrag,
   editor: benchEditor,
   engines: benchEngines,

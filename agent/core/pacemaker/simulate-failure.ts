@@ -6,7 +6,7 @@ import type { PacemakerStatus } from '../health/observation/observation.ts';
 import type { Transition } from '../health/observation/pacemaker-facts.ts';
 import { GUEST_AGENT } from './configuration.ts';
 import { readSimulation, simulationScript } from './simulation.ts';
-import { diagnose, type Scene } from '../health/pacemaker/why-stopped.ts';
+import { diagnoseIn, type Diagnosis } from '../health/pacemaker/why-stopped.ts';
 import {
   applyTransition,
   isService,
@@ -41,8 +41,7 @@ function compare({ id: name, ...before }: Workload, after: Outcome): Effect[] {
   return after.startedOn.length > 0 ? [{ name, fate: 'restarts', to: after.startedOn }] : [];
 }
 
-function explainStop(scene: Scene, workload: Workload): Pick<Effect, 'reason'> {
-  const { reason } = diagnose(scene, workload);
+function explainStop({ reason }: Diagnosis): Pick<Effect, 'reason'> {
   const clause = reason.kind === 'placement' && reason.isComplete ? describeObstacles(reason.obstacles) : '';
   if (reason.kind === 'unmanaged') return { reason: 'Pacemaker does not manage it.' };
   return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
@@ -91,7 +90,7 @@ export function describeTransition(
   const placeOf = (workload: Workload): Outcome =>
     applyTransition(workload, isStuck(workload) ? { actions: [], fenced: [] } : transition, lost);
   const workloads = listWorkloads(status);
-  const scene = { status, workloads, constraints: undefined, lost: names, placeOf };
+  const diagnose = diagnoseIn({ status, workloads, constraints: undefined, lost: names, placeOf });
   // Before a shutdown, the administrator can still save a fence device that no other node may use.
   const matters = (workload: Workload): boolean =>
     loss.isShutdown
@@ -106,7 +105,7 @@ export function describeTransition(
     (matters(workload) && workload.nodes.length > 0 ? compare(workload, placeOf(workload)) : []).map((effect) => {
       if (effect.to.length > 0 || !loss.isQuorate) return effect;
       const reason = `Pacemaker cannot fence ${listed(stuck)}, so it does not recover the resource.`;
-      return { ...effect, ...(isStuck(workload) ? { reason } : explainStop(scene, workload)) };
+      return { ...effect, ...(isStuck(workload) ? { reason } : explainStop(diagnose(workload))) };
     });
   const effects = loss.isShutdown
     ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost))

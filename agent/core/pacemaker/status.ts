@@ -28,11 +28,7 @@ export function readSummary(text: string) {
     isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
     nodes,
     failures,
-    resources: readResources(
-      root,
-      unmonitored,
-      failures.map(({ resource }) => resource),
-    ),
+    resources: readResources(root, unmonitored, new Set(failures.map(({ resource }) => resource))),
     resets: fencingEventsIn(childOf(root, 'fence_history')),
   };
 }
@@ -41,11 +37,11 @@ export function readSummary(text: string) {
 function readResources(
   status: Element,
   unmonitored: readonly string[],
-  failed: readonly string[],
+  failed: ReadonlySet<string>,
 ): PacemakerResource[] {
   const list = childOf(status, 'resources');
   const instances = Map.groupBy(list === null ? [] : allIn(list, 'resource'), idOf);
-  return [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id)));
+  return [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.has(id)));
 }
 
 /** The nodes that crm_mon lists for a resource. It may still be running where it has failed, or is no longer monitored. */
@@ -141,11 +137,15 @@ function listParents({ parentNode }: Element): Element[] {
 /** The agents of Debian's resource-agents that run a whole machine, and ours. */
 const MACHINES = /:(VirtualDomain|Xen|vmware|ManageVE|ringmaster:guest)$/;
 
+function findPrevious({ previousSibling }: Pick<Element, 'previousSibling'>): Element | undefined {
+  if (previousSibling === null) return undefined;
+  return previousSibling.nodeName === 'resource' ? (previousSibling as Element) : findPrevious(previousSibling);
+}
+
 function readResourceDetails(element: Element): ResourceDetails {
   const parents = listParents(element);
   const bundle = parents.filter(({ tagName }) => tagName === 'bundle').map(idOf)[0];
-  const members = parents[0]?.tagName === 'group' ? childrenOf(parents[0], 'resource') : [];
-  const follows = members[members.indexOf(element) - 1];
+  const follows = parents[0]?.tagName === 'group' ? findPrevious(element) : undefined;
   const suffix =
     bundle !== undefined && idOf(element).startsWith(`${bundle}-`) ? idOf(element).slice(bundle.length) : '';
   const purposes = {

@@ -38,7 +38,7 @@ const reportDoubleStarts: Probe = (facts) =>
 
 export const probeDoubleStarts: Probe = (facts) => {
   // The probe of Pacemaker answers for the HA guests.
-  const managed = (listPlacements(facts) ?? []).map(({ id }) => id);
-  const guests = listAgentGuests(facts).filter((id) => !managed.includes(id));
+  const managed = new Set((listPlacements(facts) ?? []).map(({ id }) => id));
+  const guests = listAgentGuests(facts).filter((id) => !managed.has(id));
   return [...reportDoubleStarts(facts), ...answerFor('workloads', 'yes', guests)];
 };

@@ -4,6 +4,7 @@ import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import { withEffects, withFate, type Finding } from '../finding.ts';
+import { ofResources } from '../pacemaker/lookup.ts';
 import { HA_FAILED } from './ha-faults.ts';
 import { cleanUp, manageResources, readmitNode } from './pacemaker-fixes.ts';
 import {
@@ -72,8 +73,8 @@ const ABOUT_FAILURES = ['clone-instance-failed', 'failover-fail-count', 'remote-
 
 /** `found`: the other findings. They already say what has failed where a resource is down, or cannot fail over. */
 export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly Finding[]): Finding[] {
-  const { excluded = {}, exhausted = [], failCounts = [] } = cluster.status;
-  const probes = cluster.forecast?.failedProbes ?? [];
+  const { excluded = {}, exhausted, failCounts } = cluster.status;
+  const probes = cluster.forecast?.failedProbes;
   const named = new Set(
     found
       .flatMap(withEffects)
@@ -86,12 +87,12 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
     const isReported = (node: string): boolean =>
       excluded[node] === 'on-fail' ||
       unclean.includes(node) ||
-      probes.some((probe) => probe.node === node && ids.includes(probe.resource));
-    const counts = failCounts.filter(({ node, resource }) => ids.includes(resource) && !isReported(node));
+      ofResources(probes, ids).some((probe) => probe.node === node);
+    const counts = ofResources(failCounts, ids).filter(({ node }) => !isReported(node));
     const failures = listFailures(cluster, ids);
     const evidence = quoteFailures(cluster, failures);
     if (nodes.length === 0 || counts.length === 0 || named.has(id)) return [];
-    const barred = distinct(exhausted.flatMap(({ node, resource }) => (ids.includes(resource) ? node : [])));
+    const barred = distinct(ofResources(exhausted, ids).map(({ node }) => node));
     const times = counts.reduce((sum, { count }) => sum + count, 0);
     const summary =
       barred.length > 0

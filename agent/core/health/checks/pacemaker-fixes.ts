@@ -5,8 +5,9 @@ import type { Facts } from '../cluster/facts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import type { Switch } from '../observation/pacemaker-settings.ts';
+import { withId } from '../pacemaker/lookup.ts';
 import { OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
-import type { Workload } from '../pacemaker/workloads.ts';
+import { referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import { distinct, listSome, pointToLog, SHOW_SCORES, SHOW_STATUS } from './pacemaker-words.ts';
 
 /** A step that any node of the cluster can run. */
@@ -106,7 +107,7 @@ export function manageResources(cluster: PacemakerCluster, workloads: readonly W
   const switches = (cluster.cib?.options.switches ?? []).filter(
     ({ owner, scope }) =>
       scope === 'defaults' ||
-      ((scope === 'resource' || scope === 'bundle') && workloads.some(({ ids }) => ids.includes(owner))),
+      ((scope === 'resource' || scope === 'bundle') && referredToBy(workloads, [owner]).length > 0),
   );
   if (switches.length === 0)
     return { text: 'To end this, remove the meta attribute is-managed or maintenance, or the rule that sets it.' };
@@ -151,7 +152,7 @@ function adviseOn(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): st
     of('condition').flatMap(({ detail }) => cluster.cib?.options.exclusions?.[detail]?.attributes ?? []),
   );
   const agents = distinct(
-    of('probe').map(({ resource }) => cluster.status.resources.find(({ id }) => id === resource)?.agent ?? resource),
+    of('probe').map(({ resource }) => withId(cluster.status.resources, [resource])[0]?.agent ?? resource),
   );
   const advice: readonly (readonly [Obstacle['kind'], string])[] = [
     [
@@ -212,7 +213,7 @@ export function removeObstacles(cluster: PacemakerCluster, obstacles: readonly O
     resume(node).length > 0;
   const isLocation = ({ detail, kind }: Obstacle): boolean => kind === 'constraint' && Object.hasOwn(locations, detail);
   const isColocation = ({ detail, kind }: Obstacle): boolean =>
-    kind === 'constraint' && cluster.cib?.constraints?.dependencies.some(({ id }) => id === detail) === true;
+    kind === 'constraint' && withId(cluster.cib?.constraints?.dependencies, [detail]).length > 0;
   const isPermanent = obstacles.length > 0 && obstacles.every(({ kind }) => kind === 'constraint');
   const chosen = [
     selectNodes(obstacles, isLeftover),

@@ -1,6 +1,6 @@
 /** The fourth check on Pacemaker: the scheduler would recover each resource if its node failed. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { diagnose, type Diagnosis, type Obstacle, type Scene } from '../pacemaker/why-stopped.ts';
+import { diagnoseIn, type Diagnosis, type Obstacle } from '../pacemaker/why-stopped.ts';
 import {
   applyTransition,
   isService,
@@ -101,11 +101,11 @@ function simulateLoss(cluster: PacemakerCluster, running: readonly Workload[], n
   const outcomes = new Map(workloads.map((workload) => [workload, applyTransition(workload, transition, lost)]));
   const placeOf = (workload: Workload): Outcome =>
     outcomes.get(workload) ?? applyTransition(workload, transition, lost);
-  const scene: Scene = { ...describeScene(cluster), lost: [node], placeOf };
+  const diagnose = diagnoseIn({ ...describeScene(cluster), lost: [node], placeOf });
   const casualties = running
     .filter((workload) => !willServe(workload, placeOf(workload)))
     .map((workload): Casualty => {
-      const diagnosis = diagnose(scene, workload);
+      const diagnosis = diagnose(workload);
       return { ...diagnosis, workload, node, said: placeOf(diagnosis.root).reasons };
     });
   return { casualties, placeOf };

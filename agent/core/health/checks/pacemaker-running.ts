@@ -1,8 +1,16 @@
 /** The third check on Pacemaker: each resource that should run, runs. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { diagnose, isOptedIn, isSwitchedOff, type Diagnosis, type Scene } from '../pacemaker/why-stopped.ts';
-import { applyTransition, isService, willServe, type Workload } from '../pacemaker/workloads.ts';
+import {
+  diagnoseIn,
+  isOptedIn,
+  isSwitchedOff,
+  type Diagnose,
+  type Diagnosis,
+  type Scene,
+} from '../pacemaker/why-stopped.ts';
+import { ofResources } from '../pacemaker/lookup.ts';
+import { applyTransition, isService, willServe, withCibId, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
@@ -200,15 +208,15 @@ function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Findin
   const { status } = cluster;
   const isOnline = (node: string): boolean =>
     status.nodes.some(({ name, state }) => name === node && state === 'online');
-  const counts = (status.exhausted ?? []).filter(
-    ({ node, resource }) => clone.ids.includes(resource) && isOnline(node) && !clone.nodes.includes(node),
+  const counts = ofResources(status.exhausted, clone.ids).filter(
+    ({ node }) => isOnline(node) && !clone.nodes.includes(node),
   );
   const isMeant = (node: string): boolean =>
     status.nodes.some(({ name, nodeId }) => name === node && nodeId !== null) &&
-    !status.bans?.some((ban) => ban.node === node && clone.ids.includes(ban.resource) && !ban.isPromotedOnly) &&
+    !ofResources(status.bans, clone.ids).some((ban) => ban.node === node && !ban.isPromotedOnly) &&
     isOptedIn(describeScene(cluster), clone.ids, node);
-  const probes = (cluster.forecast?.failedProbes ?? [])
-    .filter(({ node, resource }) => clone.ids.includes(resource) && isOnline(node) && isMeant(node))
+  const probes = ofResources(cluster.forecast?.failedProbes, clone.ids)
+    .filter(({ node }) => isOnline(node) && isMeant(node))
     .flatMap((probe) => (clone.nodes.includes(probe.node) ? [] : { ...probe, operation: 'probe' }));
   const failures = [...listFailures(cluster, clone.ids), ...probes];
   const nodes = distinct([...counts, ...(clone.state === 'blocked' ? failures : probes)].map(({ node }) => node));
@@ -228,18 +236,18 @@ function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Findin
 }
 
 /** The connection to a guest node is down whenever its VM is, and the VM has a finding of its own then. */
-function findLostRemoteNodes(cluster: PacemakerCluster, scene: Scene): Finding[] {
+function findLostRemoteNodes(cluster: PacemakerCluster, diagnose: Diagnose): Finding[] {
   const { awaitsForecast, status, workloads } = cluster;
   return status.nodes.flatMap(({ name, nodeId, state }) => {
-    const connection = workloads.find(({ cibId }) => cibId === name);
+    const [connection] = withCibId(workloads, [name]);
     if (nodeId !== null || connection === undefined || (state !== 'offline' && state !== 'unclean')) return [];
-    const container = workloads.find(({ cibId }) => cibId === status.containers?.[name]);
+    const [container] = withCibId(workloads, [status.containers?.[name] ?? []].flat());
     const failures = listFailures(cluster, connection.ids);
     const isStarting =
       isChanging(connection) ||
       (awaitsForecast && !cluster.wasReported(name, 'remote-node-lost')) ||
       describeStart(cluster, connection) !== null;
-    const isExpected = container?.nodes.length === 0 || isSwitchedOff(diagnose(scene, connection).reason);
+    const isExpected = container?.nodes.length === 0 || isSwitchedOff(diagnose(connection).reason);
     if (isExpected || (failures.length === 0 && isStarting)) return [];
     const summary = `The ${container === undefined ? 'remote' : 'guest'} node ${name} is offline`;
     return reportFault(pacemakerFault('remote-node-lost'), {
@@ -304,7 +312,7 @@ export function mergeResults(results: readonly CheckResult[]): CheckResult[] {
 
 export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)[] {
   const { awaitsForecast, status, workloads } = cluster;
-  const scene = describeScene(cluster);
+  const diagnose = diagnoseIn(describeScene(cluster));
   const outages: Outage[] = [];
   const starting: Workload[] = [];
   const answer = (workload: Workload): CheckResult[] => {
@@ -322,7 +330,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     const isBlocked = workload.state === 'blocked';
     const diagnosis: Diagnosis = isBlocked
       ? { root: workload, lacksPromotion: false, reason: { kind: 'placement', obstacles: [], isComplete: false } }
-      : diagnose(scene, workload);
+      : diagnose(workload);
     const { reason, root } = diagnosis;
     if (root.state !== 'blocked' && isSwitchedOff(reason)) return say('off', describeOff(diagnosis, workload));
     if (status.stopsAll === true && !isBlocked) return say('off', 'stop-all-resources is set.');
@@ -342,7 +350,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     reason.kind === 'fencing' ? { nodes: reason.nodes, workload } : [],
   );
   const others = outages.filter(({ reason }) => reason.kind !== 'fencing');
-  const lostRemotes = findLostRemoteNodes(cluster, scene);
+  const lostRemotes = findLostRemoteNodes(cluster, diagnose);
   const isRemoteLost = ({ root }: Outage): boolean => lostRemotes.some(({ nodes }) => nodes.includes(root.id));
   const stranded = others.filter(isRemoteLost);
   return [

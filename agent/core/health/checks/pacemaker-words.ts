@@ -2,8 +2,9 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
+import { ofResources } from '../pacemaker/lookup.ts';
 import { OBSTACLES, OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
-import { isService, type Workload } from '../pacemaker/workloads.ts';
+import { isService, referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { withFate, type Evidence, type Finding, type WorkloadFate } from '../finding.ts';
 import type { FailedAction } from '../observation/observation.ts';
@@ -76,7 +77,7 @@ export const findMainObstacle = (obstacles: readonly Obstacle[]): Obstacle['kind
   OBSTACLES.find((kind) => obstacles.some((obstacle) => obstacle.kind === kind));
 
 export const listFailures = ({ status }: PacemakerCluster, ids: readonly string[]): FailedAction[] =>
-  (status.failedActions ?? []).filter(({ resource }) => ids.includes(resource.replace(/:\d+$/, '')));
+  ofResources(status.failedActions, ids);
 
 export const quoteFailures = ({ nameOf }: PacemakerCluster, failures: readonly FailedAction[]): Evidence[] =>
   failures.map(({ node, operation, reason, resource }) => ({
@@ -95,7 +96,7 @@ export const citeFailure = (failure: FailedAction | undefined): Pick<Finding, 'd
 export function pointToLog(cluster: PacemakerCluster, ids: readonly string[]): string {
   const [failure] = listFailures(cluster, ids);
   if (failure === undefined) return '';
-  const { agent = '' } = cluster.workloads.find((workload) => workload.ids.includes(failure.resource)) ?? {};
+  const { agent = '' } = referredToBy(cluster.workloads, [failure.resource])[0] ?? {};
   const unit = /^(?:systemd|service):(.+)/.exec(agent)?.[1] ?? 'pacemaker';
   return ` "journalctl -u ${quote(unit)}" on ${failure.node} has the details.`;
 }

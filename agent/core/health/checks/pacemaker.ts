@@ -1,7 +1,7 @@
 /** The third and fourth checks on Pacemaker: its resources run, and would recover. This file has the faults of Pacemaker as a whole. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { diagnose, isSwitchedOff } from '../pacemaker/why-stopped.ts';
+import { diagnoseIn, isSwitchedOff } from '../pacemaker/why-stopped.ts';
 import { isService, type Workload } from '../pacemaker/workloads.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
@@ -140,12 +140,12 @@ function findLeftStopped(cluster: PacemakerCluster, { changes }: Facts): Finding
   // A change that restarts Pacemaker lists all resources as stopped until their probes have run.
   if (!cluster.status.isPaused || changes.some(({ effects }) => effects.includes('ha'))) return [];
   const workloads = cluster.workloads.map((workload) => ({ ...workload, isManaged: true }));
-  const scene = { ...describeScene(cluster), workloads };
+  const diagnose = diagnoseIn({ ...describeScene(cluster), workloads });
   const isLeft = (workload: Workload): boolean =>
     isService(workload) &&
     workload.state !== 'blocked' &&
     !isServing(workload, workload) &&
-    !isSwitchedOff(diagnose(scene, workload).reason);
+    !isSwitchedOff(diagnose(workload).reason);
   const left = cluster.status.stopsAll === true ? [] : workloads.filter(isLeft);
   const subjects = idsOf(left);
   if (subjects.length === 0) return [];

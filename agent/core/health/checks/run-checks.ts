@@ -99,7 +99,6 @@ function canExplain(cause: Finding, effect: Finding): boolean {
 
 /** A cause without nodes and subjects is about the whole cluster. */
 function isCauseOf(cause: Finding, effect: Finding): boolean {
-  if (!canExplain(cause, effect)) return false;
   const { nodes, subjects } = cause;
   if (subjects !== undefined && effect.subjects?.some((subject) => subjects.includes(subject)) === false) return false;
   if (nodes.length === 0 || (subjects !== undefined && effect.subjects !== undefined && effect.nodes.length === 0))
@@ -109,14 +108,20 @@ function isCauseOf(cause: Finding, effect: Finding): boolean {
 
 /** Moves each finding below its first cause. */
 function nestEffects(findings: readonly Finding[]): Finding[] {
-  const causes = new Map(findings.map((effect) => [effect, findings.find((cause) => isCauseOf(cause, effect))]));
+  // Hundreds of resources can each have a finding, and few kinds of finding explain others.
+  const kinds = Map.groupBy(findings, (found) => `${entryOf(found).id} ${found.fault} ${found.isFromNode}`);
+  const causes = new Map(
+    [...kinds.values()].flatMap((same) => {
+      const able = findings.filter((cause) => same.slice(0, 1).some((effect) => canExplain(cause, effect)));
+      return same.map((effect) => [effect, able.find((cause) => isCauseOf(cause, effect))] as const);
+    }),
+  );
+  const byCause = Map.groupBy(findings, (found) => causes.get(found));
   const below = (cause: Finding | undefined): Finding[] =>
-    findings
-      .filter((found) => causes.get(found) === cause)
-      .map((found) => {
-        const effects = [...(found.effects ?? []), ...below(found)];
-        return effects.length === 0 ? found : { ...found, effects };
-      });
+    (byCause.get(cause) ?? []).map((found) => {
+      const effects = [...(found.effects ?? []), ...below(found)];
+      return effects.length === 0 ? found : { ...found, effects };
+    });
   return below(undefined);
 }
 

@@ -1,4 +1,6 @@
 /** Gathers what the hosts with quorum know about Pacemaker: its status, its CIB and the forecast of its scheduler. Pure. */
+import type { Finding } from '../finding.ts';
+import { lookUpBy } from '../pacemaker/lookup.ts';
 import { listWorkloads, type Workload } from '../pacemaker/workloads.ts';
 import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
@@ -38,6 +40,8 @@ export interface PacemakerCluster {
 }
 
 const FORECAST_WAIT_MS = 40_000;
+
+const about = lookUpBy(({ subjects = [] }: Pick<Finding, 'subjects'>) => subjects);
 
 /** Only the CIB of a running Pacemaker has options. */
 export function readLiveCib({ cib }: Observation) {
@@ -96,8 +100,7 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     unchangedMs: newest.confirmedMs - newest.sinceMs,
     isOurs: isAgentCluster(facts),
     usesPcs: observations.some(({ software }) => valueOf(software)?.toolSigns.includes('pcs')),
-    wasReported: (resource, ...ids) =>
-      shownBefore.some(({ fault = '', subjects }) => ids.includes(fault) && subjects?.includes(resource)),
+    wasReported: (resource, ...ids) => about(shownBefore, [resource]).some(({ fault = '' }) => ids.includes(fault)),
     nameOf: (node) => findNode(node)?.name ?? node,
     observationOf(node) {
       const { host } = findNode(node) ?? {};

@@ -1,11 +1,36 @@
 /** Finds resources whose mandatory start order is a loop. "crm_simulate --run" plans their starts all the same. Pure. */
 import type { Dependency } from '../observation/pacemaker-facts.ts';
-import type { Workload } from './workloads.ts';
+import { ofResources } from './lookup.ts';
+import { referredToBy, withCibId, type Workload } from './workloads.ts';
 
 interface Wait {
   readonly workload: Workload;
   /** Missing for the order within a group. */
   readonly constraint?: string;
+}
+
+/** A depth-first search without recursion, because a chain can be long. */
+function findLoop(workloads: readonly Workload[], listWaits: (own: Workload) => Wait[]): Wait[] | null {
+  const path: Wait[] = [];
+  const untried = [workloads.map((workload): Wait => ({ workload })).values()];
+  /** The place of each workload on the path, or null when no loop leads through it. */
+  const places = new Map<Workload, number | null>();
+  while (untried.length > 0) {
+    const next = untried.at(-1)?.next().value;
+    if (next === undefined) {
+      untried.pop();
+      const left = path.pop();
+      if (left !== undefined) places.set(left.workload, null);
+      continue;
+    }
+    const place = places.get(next.workload);
+    if (place === null) continue;
+    if (place !== undefined) return [...path.slice(place + 1), next];
+    places.set(next.workload, path.length);
+    path.push(next);
+    untried.push(listWaits(next.workload).values());
+  }
+  return null;
 }
 
 /** `constraints` are in the order of the configuration. */
@@ -16,25 +41,17 @@ export function findOrderLoop(
   const orders = dependencies.filter(({ isPromotedOnly, kind }) => kind === 'after' && !isPromotedOnly);
   if (orders.length === 0) return null;
   const listWaits = (own: Workload): Wait[] => [
-    ...workloads.flatMap((workload) => (workload.cibId === own.follows ? { workload } : [])),
-    ...orders
-      .filter(({ resource }) => own.ids.includes(resource))
-      .flatMap(({ id, other }) =>
-        workloads.flatMap((workload) => (workload.ids.includes(other) ? { workload, constraint: id } : [])),
-      ),
+    ...withCibId(workloads, own.follows === undefined ? [] : [own.follows]).map((workload) => ({ workload })),
+    ...ofResources(orders, own.ids).flatMap(({ id, other }) =>
+      referredToBy(workloads, [other]).map((workload) => ({ workload, constraint: id })),
+    ),
   ];
-  const seen = new Set<Workload>();
-  function follow(path: readonly Wait[], next: Wait): Wait[] | null {
-    const start = path.findIndex(({ workload }) => workload === next.workload);
-    if (start >= 0) return [...path.slice(start + 1), next];
-    if (seen.has(next.workload)) return null;
-    seen.add(next.workload);
-    return listWaits(next.workload).reduce<Wait[] | null>((loop, wait) => loop ?? follow([...path, next], wait), null);
-  }
-  const loop = workloads.reduce<Wait[] | null>((found, workload) => found ?? follow([], { workload }), null);
+  const loop = findLoop(workloads, listWaits);
   if (loop === null) return null;
+  const members = new Set(loop.map(({ workload }) => workload));
+  const used = new Set(loop.map(({ constraint }) => constraint));
   return {
-    workloads: workloads.filter((workload) => loop.some((wait) => wait.workload === workload)),
-    constraints: [...new Set(orders.map(({ id }) => id))].filter((id) => loop.some((wait) => wait.constraint === id)),
+    workloads: workloads.filter((workload) => members.has(workload)),
+    constraints: [...new Set(orders.map(({ id }) => id))].filter((id) => used.has(id)),
   };
 }

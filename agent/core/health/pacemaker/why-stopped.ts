@@ -4,7 +4,9 @@
  */
 import type { PacemakerStatus } from '../observation/observation.ts';
 import type { Constraints, Dependency, FailedProbe } from '../observation/pacemaker-facts.ts';
-import type { Workload } from './workloads.ts';
+import { foldGraph } from './fold-graph.ts';
+import { lookUpBy, ofResources, withId } from './lookup.ts';
+import { referredToBy, withCibId, type Workload } from './workloads.ts';
 
 /**
  * `probe`: its agent has found the node unfit. `ban`: a constraint of "ban" or "move". `condition`: a rule on the time or a node attribute.
@@ -59,14 +61,17 @@ interface Need extends Pick<Dependency, 'id' | 'kind' | 'needsPromoted'> {
 }
 
 function listNeeds({ constraints, workloads }: Scene, workload: Workload, isPromotion: boolean): Need[] {
-  const before = workloads.find(({ cibId }) => cibId === workload.follows);
-  const declared = (constraints?.dependencies ?? [])
-    .filter(({ isPromotedOnly, resource }) => workload.ids.includes(resource) && (isPromotion || !isPromotedOnly))
-    .flatMap((dependency) =>
-      workloads.flatMap((other) => (other.ids.includes(dependency.other) ? { ...dependency, other } : [])),
+  const [before] = workload.follows === undefined ? [] : withCibId(workloads, [workload.follows]);
+  const declared = ofResources(constraints?.dependencies, workload.ids)
+    .filter(({ isPromotedOnly }) => isPromotion || !isPromotedOnly)
+    .flatMap(({ id, kind, needsPromoted, other }) =>
+      referredToBy(workloads, [other]).map((needed) => ({ id, kind, needsPromoted, other: needed })),
     );
   return before === undefined ? declared : [{ id: '', kind: 'with', needsPromoted: false, other: before }, ...declared];
 }
+
+/** No resource has an empty id, so that key stands for a pattern. */
+const allowing = lookUpBy(({ resource }: Constraints['allowed'][number]) => resource ?? '');
 
 /** With symmetric-cluster=false, a resource needs a location constraint for each of its nodes. */
 export const isOptedIn = (
@@ -76,70 +81,104 @@ export const isOptedIn = (
 ): boolean =>
   status.isOptIn !== true ||
   constraints === undefined ||
-  constraints.allowed.some(
-    ({ node: own, resource }) => (resource === null || ids.includes(resource)) && (own ?? node) === node,
-  );
+  allowing(constraints.allowed, [...ids, '']).some(({ node: own }) => (own ?? node) === node);
 
 export const OPT_IN = 'symmetric-cluster=false';
 
+const among = lookUpBy((id: string) => id);
+
 function findOwnObstacles(scene: Scene, workload: Workload, node: string, isPromotion: boolean) {
-  const { constraints, failedProbes = [], status } = scene;
+  const { constraints, failedProbes, status } = scene;
   const { cibId, ids } = workload;
-  const counts = (status.exhausted ?? [])
-    .filter((count) => count.node === node && ids.includes(count.resource))
+  const counts = ofResources(status.exhausted, ids)
+    .filter((count) => count.node === node)
     .map(({ resource }): Obstacle => ({ kind: 'fail-count', node, resource, detail: '' }));
-  const bans = (status.bans ?? [])
-    .filter((ban) => ban.node === node && ids.includes(ban.resource) && (isPromotion || !ban.isPromotedOnly))
+  const bans = ofResources(status.bans, ids)
+    .filter((ban) => ban.node === node && (isPromotion || !ban.isPromotedOnly))
     .map(({ id, resource }): Obstacle => {
-      const kind = id.startsWith('cli-') ? 'ban' : constraints?.conditional.includes(id) ? 'condition' : 'constraint';
+      const kind = id.startsWith('cli-')
+        ? 'ban'
+        : among(constraints?.conditional, [id]).length > 0
+          ? 'condition'
+          : 'constraint';
       return { kind, node, resource, detail: id };
     });
-  const probes = failedProbes
-    .filter((probe) => probe.node === node && ids.includes(probe.resource))
+  const probes = ofResources(failedProbes, ids)
+    .filter((probe) => probe.node === node)
     .map(({ reason, resource }): Obstacle => ({ kind: 'probe', node, resource, detail: reason }));
   const optIn: Obstacle = { kind: 'constraint', node, resource: cibId, detail: OPT_IN };
   return [...counts, ...probes, ...bans, ...(isOptedIn(scene, ids, node) ? [] : [optIn])];
 }
 
-/** A resource shares the obstacles of those that it must run with. A constraint comes first, because it outlasts the others. */
-function findObstacle(scene: Scene, workload: Workload, node: string, isPromotion: boolean): Obstacle | undefined {
-  const partners = new Set([workload]);
-  const avoided: Obstacle[] = [];
-  for (const partner of partners)
-    for (const { id, kind, needsPromoted, other } of listNeeds(scene, partner, isPromotion && partner === workload)) {
-      if (kind === 'with') partners.add(other);
-      if (kind === 'apart' && scene.placeOf(other)[needsPromoted ? 'promotedOn' : 'nodes'].includes(node))
-        avoided.push({ kind: 'constraint', node, resource: partner.cibId, detail: id });
-    }
+/** The obstacles on this node from the resources that it must stay apart from. */
+const findAvoided = (scene: Scene, workload: Workload, node: string, isPromotion: boolean): Obstacle[] =>
+  listNeeds(scene, workload, isPromotion).flatMap(({ id, kind, needsPromoted, other }) =>
+    kind === 'apart' && scene.placeOf(other)[needsPromoted ? 'promotedOn' : 'nodes'].includes(node)
+      ? ({ kind: 'constraint', node, resource: workload.cibId, detail: id } as const)
+      : [],
+  );
+
+const listColocated = (scene: Scene, workload: Workload, isPromotion: boolean): Workload[] =>
+  listNeeds(scene, workload, isPromotion).flatMap(({ kind, other }) => (kind === 'with' ? other : []));
+
+/** Returns a function that lists a resource and all that it must run with, but only those that have an obstacle somewhere. */
+function findHindered(scene: Scene): (workload: Workload) => readonly Workload[] {
+  const isHindered = (workload: Workload): boolean =>
+    scene.status.nodes.some(
+      ({ name }) =>
+        findOwnObstacles(scene, workload, name, false).length + findAvoided(scene, workload, name, false).length > 0,
+    );
+  return foldGraph<Workload, readonly Workload[]>(
+    (workload) => listColocated(scene, workload, false),
+    (circle, reached) => [...new Set([...circle.filter(isHindered), ...reached.flat()])],
+  );
+}
+
+/** A resource shares the obstacles of its `partners`, which it must run with. A constraint comes first, because it outlasts the others. */
+function findObstacle(
+  scene: Scene,
+  workload: Workload,
+  partners: readonly Workload[],
+  node: string,
+  isPromotion: boolean,
+): Obstacle | undefined {
   const { excluded, nodes } = scene.status;
   const state = excluded?.[node] ?? nodes.find(({ name }) => name === node)?.state ?? 'offline';
   const all: Obstacle[] = [
-    ...[...partners].flatMap((partner) => findOwnObstacles(scene, partner, node, isPromotion && partner === workload)),
-    ...avoided,
+    ...partners.flatMap((partner) => findOwnObstacles(scene, partner, node, isPromotion && partner === workload)),
+    ...partners.flatMap((partner) => findAvoided(scene, partner, node, isPromotion && partner === workload)),
     ...(state === 'online' ? [] : [{ kind: 'unavailable', node, resource: workload.cibId, detail: state } as const]),
   ];
   const first = all.find(({ kind }) => kind === 'constraint') ?? all[0];
   return first && { ...first, others: all.filter((obstacle) => obstacle !== first) };
 }
 
-function explainPlacement(scene: Scene, workload: Workload, isPromotion: boolean) {
+type Placement = Extract<Reason, { kind: 'placement' }>;
+
+function explainPlacement(
+  scene: Scene,
+  workload: Workload,
+  partners: readonly Workload[],
+  isPromotion: boolean,
+): Placement {
   const { lost, status } = scene;
   const found = status.nodes
     .filter(({ name }) => !lost.includes(name))
-    .map((node) => ({ node, obstacle: findObstacle(scene, workload, node.name, isPromotion) }))
+    .map((node) => ({ node, obstacle: findObstacle(scene, workload, partners, node.name, isPromotion) }))
     // Many resources never run on remote nodes. List a remote node only if it is unavailable, or the resource has failed there.
     .filter(
       ({ node, obstacle }) =>
         node.nodeId !== null || obstacle?.kind === 'unavailable' || obstacle?.kind === 'fail-count',
     )
-    .filter(({ node }) => !status.resources.some(({ bundle, id }) => bundle !== undefined && id === node.name));
+    .filter(({ node }) => withId(status.resources, [node.name]).every(({ bundle }) => bundle === undefined));
   const obstacles = found.flatMap(({ obstacle }) => obstacle ?? []);
-  return { kind: 'placement', obstacles, isComplete: obstacles.length === found.length } as const;
+  return { kind: 'placement', obstacles, isComplete: obstacles.length === found.length };
 }
 
 /** Each node is ruled out for good or at this time, so the administrator wants the resource stopped now. */
 function findSchedule(scene: Scene, workload: Workload, isPromotion: boolean): Reason | undefined {
-  const isTimed = ({ detail }: Obstacle): boolean => scene.constraints?.timed?.includes(detail) === true;
+  const isTimed = ({ detail }: Obstacle): boolean => among(scene.constraints?.timed, [detail]).length > 0;
+  if (!scene.constraints?.timed?.length) return undefined;
   const meant = scene.status.nodes
     .filter(({ nodeId }) => nodeId !== null)
     .map(({ name }) =>
@@ -153,52 +192,71 @@ function findOwnReason(scene: Scene, workload: Workload, isPromotion: boolean): 
   const { constraints, status } = scene;
   if (!workload.isWanted || (isPromotion && !workload.needsPromotion)) return { kind: 'disabled' };
   if (!workload.isManaged && workload.state !== 'blocked') return { kind: 'unmanaged' };
-  const missing = constraints?.tickets.find(
-    ({ isPromotedOnly, resource, ticket }) =>
-      workload.ids.includes(resource) && (isPromotion || !isPromotedOnly) && status.tickets?.includes(ticket) === false,
+  const missing = ofResources(constraints?.tickets, workload.ids).find(
+    ({ isPromotedOnly, ticket }) => (isPromotion || !isPromotedOnly) && status.tickets?.includes(ticket) === false,
   );
   return missing ? { kind: 'ticket', ticket: missing.ticket } : findSchedule(scene, workload, isPromotion);
 }
 
-/** The resources that provide the remote and guest nodes on which it waits, if it can run nowhere else. */
-function listCarriers({ status, workloads }: Scene, { isComplete, obstacles }: ReturnType<typeof explainPlacement>) {
-  const open = obstacles.filter(({ kind }) => kind !== 'constraint');
-  const carriers = open.flatMap(
-    ({ node }) => workloads.find(({ cibId }) => cibId === (status.containers?.[node] ?? node)) ?? [],
+/** The resource that provides each remote and guest node. */
+const findCarriers = ({ status, workloads }: Scene): Map<string, Workload> =>
+  new Map(
+    status.nodes.flatMap(({ name, nodeId }) =>
+      nodeId === null
+        ? withCibId(workloads, [status.containers?.[name] ?? name]).map((carrier) => [name, carrier] as const)
+        : [],
+    ),
   );
-  return isComplete && carriers.length === open.length ? carriers : [];
+
+/** The carriers of the nodes on which it waits, if it can run nowhere else. */
+function listAwaited(carriers: ReadonlyMap<string, Workload>, { isComplete, obstacles }: Placement): Workload[] {
+  const open = obstacles.filter(({ kind }) => kind !== 'constraint');
+  const awaited = open.flatMap(({ node }) => carriers.get(node) ?? []);
+  return isComplete && awaited.length === open.length ? awaited : [];
 }
 
-/** `workload` must run nowhere in this scene, or be promoted nowhere. */
-export function diagnose(scene: Scene, workload: Workload, seen = new Map<Workload, Diagnosis | null>()): Diagnosis {
-  const lacksPromotion = scene.placeOf(workload).nodes.length > 0;
-  const own = (reason: Reason): Diagnosis => ({ root: workload, lacksPromotion, reason });
-  const switchedOff = findOwnReason(scene, workload, lacksPromotion);
-  if (switchedOff !== undefined) return own(switchedOff);
-
-  // Null marks the resources on the path to this one, because constraints can form a circle.
-  seen.set(workload, null);
-  const follow = (other: Workload, needsPromoted: boolean): Diagnosis | [] => {
-    if (scene.placeOf(other)[needsPromoted ? 'promotedOn' : 'nodes'].length > 0) return [];
-    if (!seen.has(other)) seen.set(other, diagnose(scene, other, seen));
-    return seen.get(other) ?? [];
-  };
-  const placement = explainPlacement(scene, workload, lacksPromotion);
-  const inherited = [
-    ...listNeeds(scene, workload, lacksPromotion).flatMap(({ kind, needsPromoted, other }) =>
-      kind === 'apart' ? [] : follow(other, needsPromoted),
-    ),
-    ...listCarriers(scene, placement).flatMap((carrier) => follow(carrier, false)),
-  ];
-  const cause = inherited.find(({ reason }) => isSwitchedOff(reason)) ?? inherited[0];
-  if (cause !== undefined) return cause;
-
-  const unclean = scene.status.nodes.flatMap(({ name, state }) => (state === 'unclean' ? name : []));
+function findLastReason({ status }: Scene, workload: Workload, placement: Placement): Reason {
+  const unclean = status.nodes.flatMap(({ name, state }) => (state === 'unclean' ? name : []));
   const lastOn = unclean.filter((node) => workload.lostOn?.includes(node));
-  if (lastOn.length > 0) return own({ kind: 'fencing', nodes: lastOn });
+  if (lastOn.length > 0) return { kind: 'fencing', nodes: lastOn };
   // Pacemaker starts nothing that needs fencing while any node is unclean.
   const isBarred =
     placement.isComplete &&
     placement.obstacles.every(({ detail, kind }) => kind !== 'unavailable' || detail !== 'unclean');
-  return own(unclean.length > 0 && !isBarred ? { kind: 'fencing', nodes: unclean } : placement);
+  return unclean.length > 0 && !isBarred ? { kind: 'fencing', nodes: unclean } : placement;
+}
+
+/** The workload must run nowhere in the scene, or be promoted nowhere. */
+export type Diagnose = (workload: Workload) => Diagnosis;
+
+/** It examines each resource once, however many depend on it. */
+export function diagnoseIn(scene: Scene): Diagnose {
+  const listHindered = findHindered(scene);
+  const carriers = findCarriers(scene);
+  const runs = (workload: Workload): boolean => scene.placeOf(workload).nodes.length > 0;
+  const isCarrierDown = ![...carriers.values()].every(runs);
+  const place = (workload: Workload): Placement => {
+    const partners = new Set([workload, ...listColocated(scene, workload, runs(workload)).flatMap(listHindered)]);
+    return explainPlacement(scene, workload, [...partners], runs(workload));
+  };
+  const listMissing = (workload: Workload): Workload[] =>
+    findOwnReason(scene, workload, runs(workload)) === undefined
+      ? [
+          ...listNeeds(scene, workload, runs(workload)).flatMap(({ kind, needsPromoted, other }) =>
+            kind === 'apart' || scene.placeOf(other)[needsPromoted ? 'promotedOn' : 'nodes'].length > 0 ? [] : other,
+          ),
+          ...(isCarrierDown ? listAwaited(carriers, place(workload)).filter((carrier) => !runs(carrier)) : []),
+        ]
+      : [];
+  return foldGraph<Workload, Diagnosis>(listMissing, (circle, inherited) => {
+    const cause = inherited.find(({ reason }) => isSwitchedOff(reason)) ?? inherited[0];
+    if (cause !== undefined) return cause;
+    // Of resources that wait for each other, one with a failure or an obstacle says most.
+    const root =
+      circle.find(({ state }) => state === 'blocked' || state === 'failed') ??
+      circle.find((member) => listHindered(member).includes(member)) ??
+      circle[0];
+    const reason = findOwnReason(scene, root, runs(root)) ?? findLastReason(scene, root, place(root));
+    return { root, lacksPromotion: runs(root), reason };
+  });
 }

@@ -1,6 +1,7 @@
 /** Presents the resources of Pacemaker as administrators see them, and applies a transition of the scheduler to them. Pure. */
 import type { PacemakerResource, PacemakerStatus } from '../observation/observation.ts';
 import type { Transition } from '../observation/pacemaker-facts.ts';
+import { lookUpBy, ofResources, withId } from './lookup.ts';
 
 /** A resource, or a bundle with all its parts. */
 export interface Workload extends PacemakerResource {
@@ -13,6 +14,10 @@ export interface Workload extends PacemakerResource {
   /** The containers of a bundle. */
   readonly containers?: readonly string[];
 }
+
+/** The workloads that these ids of resources, groups, clones or bundles refer to. */
+export const referredToBy = lookUpBy(({ ids }: Workload) => ids);
+export const withCibId = lookUpBy(({ cibId }: Workload) => cibId);
 
 const toCibId = (id: string): string => id.replace(':', '-');
 
@@ -53,7 +58,7 @@ export const isService = ({ isFenceDevice, purpose }: PacemakerResource): boolea
 /** These nodes, and the guest nodes that run on them. */
 export function withGuestNodes({ containers = {}, resources }: PacemakerStatus, nodes: readonly string[]): string[] {
   const isHosted = (container: string): boolean =>
-    resources.some(({ id, nodes: hosts }) => id === container && hosts.some((host) => nodes.includes(host)));
+    withId(resources, [container]).some(({ nodes: hosts }) => hosts.some((host) => nodes.includes(host)));
   return [...nodes, ...Object.entries(containers).flatMap(([guest, container]) => (isHosted(container) ? guest : []))];
 }
 
@@ -75,7 +80,7 @@ export const willServe = ({ needsPromotion }: Workload, { nodes, promotedOn, sta
 
 /** `lost`: the nodes that have failed. What ran there is gone, even if Pacemaker cannot confirm that. */
 export function applyTransition(workload: Workload, { actions }: Transition, lost: readonly string[] = []): Outcome {
-  const own = actions.filter(({ resource }) => workload.instances.includes(resource));
+  const own = ofResources(actions, workload.instances);
   const done = own.filter(({ isBlocked }) => !isBlocked);
   const left = [...lost, ...done.flatMap(({ from, verb }) => (LEAVES.test(verb) ? from : []))];
   const demoted = [...left, ...done.flatMap(({ from, verb }) => (verb === 'Demote' ? from : []))];
@@ -84,8 +89,8 @@ export function applyTransition(workload: Workload, { actions }: Transition, los
   const nodes = [...new Set([...workload.nodes.filter((node) => !left.includes(node)), ...startedOn, ...promoted])];
   // The resource in a bundle may start only in a later transition, when its container has a node.
   if (nodes.length === 0 && workload.containers !== undefined) {
-    const hosts = actions.flatMap(({ isBlocked, resource, to, verb }) =>
-      !isBlocked && STARTS.test(verb) && workload.containers?.includes(resource) ? to : [],
+    const hosts = ofResources(actions, workload.containers).flatMap(({ isBlocked, to, verb }) =>
+      !isBlocked && STARTS.test(verb) ? to : [],
     );
     if (hosts.length > 0) return { nodes: hosts, promotedOn: [], startedOn: hosts, reasons: [] };
   }
