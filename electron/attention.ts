@@ -2,6 +2,7 @@
 import { nameVersionFirst } from '../agent/core/conf/version-words.ts';
 import { counted } from '../agent/core/counted.ts';
 import { isWorse } from '../agent/core/health/checks/membership.ts';
+import { describeAlarm, listAlarmSentences } from '../agent/core/health/presenter/alarm.ts';
 import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/core/health/trial-scope.ts';
 import { isUnderWay } from '../agent/core/rolling/run.ts';
 import { restWords } from '../agent/core/rolling/words.ts';
@@ -9,7 +10,7 @@ import { visibleLine } from '../agent/core/visible-text.ts';
 import type { ClusterView, HostView, OperationView } from './host/api.ts';
 
 type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> &
-  ShownCluster & { readonly health: Pick<ClusterView['health'], 'headline'> };
+  ShownCluster & { readonly health: Pick<ClusterView['health'], 'alarm'> };
 type Level = ClusterView['health']['level'];
 
 interface LastState {
@@ -59,7 +60,7 @@ export function look(
     const sinceMs = before.level !== health.level || isExpected ? nowMs : before.sinceMs;
     const settled = nowMs - sinceMs >= SETTLED_MS;
     if (settled && before.told !== health.level && (isUnhealthy(before.told) || isUnhealthy(health.level))) {
-      news.push({ clusterId: id, title: visibleLine(name), body: visibleLine(health.headline) });
+      news.push({ clusterId: id, title: visibleLine(name), body: visibleLine(describeAlarm(health.alarm, nowMs)) });
     }
     if (before.isRolling && !isRolling && rolling !== undefined)
       news.push({ clusterId: id, title: visibleLine(name), body: visibleLine(restWords(rolling.run)) });
@@ -79,6 +80,7 @@ interface TrayView {
 
 /** A menu is as wide as its longest line, and Windows cuts a tooltip after 127 characters (NOTIFYICONDATA). */
 const MAX_LINE = 110;
+const INDENT = '    ';
 
 const shortened = (text: string): string =>
   [...text].length <= MAX_LINE ? text : `${[...text].slice(0, MAX_LINE - 1).join('')}…`;
@@ -92,21 +94,25 @@ export function trayView(now: {
   const worstFirst = now.clusters.toSorted(
     ({ health: a }, { health: b }) => Number(isWorse(b.level, a.level)) - Number(isWorse(a.level, b.level)),
   );
+  // A menu does not wrap, so each sentence of the alarm has a line.
   const lines = worstFirst.map((cluster) => {
     const { id, name, health, asOfMs, trial } = cluster;
     const age = asOfMs === null ? '' : `, as of ${new Date(asOfMs).toTimeString().slice(0, 5)}`;
-    const state =
+    const sentences =
       isExplainedByTrial(cluster) && asOfMs === null
-        ? `${nameVersionFirst(trial?.version ?? 0)} is not confirmed yet.`
-        : health.headline;
-    return { text: shortened(visibleLine(`${name}${age}: ${state}`)), link: linkToCluster(id) };
+        ? [`${nameVersionFirst(trial?.version ?? 0)} is not confirmed yet.`]
+        : listAlarmSentences(health.alarm);
+    return sentences.map((sentence, index) => ({
+      text: shortened(`${index === 0 ? visibleLine(`${name}${age}: `) : INDENT}${visibleLine(sentence)}`),
+      link: linkToCluster(id),
+    }));
   });
   const waiting = now.hosts.filter(
     ({ connection }) => !['connecting', 'connected', 'unreachable'].includes(connection.kind),
   ).length;
   const link = 'ringmaster://hosts';
   const ofHosts = waiting === 0 ? [] : [{ text: `${counted(waiting, 'host')} cannot connect: action required`, link }];
-  const all = [...lines.slice(0, troubled.length), ...ofHosts, ...lines.slice(troubled.length)];
+  const all = [...lines.slice(0, troubled.length), ofHosts, ...lines.slice(troubled.length)].flat();
   const [first = { text: 'No cluster is connected', link }, ...others] = all;
   return { isTroubled: troubled.length + waiting > 0, tooltip: `Ringmaster\n${first.text}`, lines: [first, ...others] };
 }

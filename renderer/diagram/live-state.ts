@@ -1,6 +1,6 @@
 /** The state of each node of a running cluster. The diagrams of Topology and of the editor both draw this one. Pure. */
+import { isDoubleStart } from '../../agent/core/health/harms.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { findCopies, listResets } from '../health/workload-faults.ts';
 import { isSplitBrain } from '../words/cluster-words.ts';
 import { listPartitions } from './link-evidence.ts';
 import { ringStateOf } from './node-facts.ts';
@@ -13,10 +13,10 @@ export interface LiveState extends Pick<NodeState, 'alarm' | 'partition' | 'stat
 
 /** In the order of the members. */
 export function listLiveStates(cluster: ClusterView): LiveState[] {
-  const { islands, members, reportedBy } = cluster;
+  const { asOfMs, health, islands, members, reportedBy } = cluster;
   const partitions = listPartitions(cluster);
-  const resets = listResets(cluster);
-  const copies = reportedBy === null ? [] : Object.values(findCopies(cluster)).flat();
+  const resets = asOfMs === null && !health.reset?.isUncertain ? (health.reset?.nodes ?? []) : [];
+  const copies = health.outages.filter(isDoubleStart).flatMap(({ nodes = [] }) => nodes);
   return members.map((member): LiveState => {
     const { changing, down, maintenanceMs, name, nodeId, offMark, resetsAtMs } = member;
     const index = partitions.findIndex((ids) => ids.includes(nodeId));

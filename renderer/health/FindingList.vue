@@ -1,10 +1,10 @@
 <script setup lang="ts" generic="Found extends Finding">
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
-import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
 import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 import ManualLink from './ManualLink.vue';
+import ToolQuote from './ToolQuote.vue';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */
 const {
@@ -26,12 +26,11 @@ const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info
 
 /** Findings that share a manual procedure show it once. */
 const remedies = computed(() =>
-  findings
-    .map(({ remedy }) => splitManualSteps(remedy?.text ?? ''))
-    .map(({ advice, manualSteps }, index, all) => ({
-      advice,
-      manualSteps: all.findIndex((other) => other.manualSteps === manualSteps) === index ? manualSteps : null,
-    })),
+  findings.map(({ remedy }, index) => ({
+    advice: `${remedy?.text ?? ''} ${remedy?.doNot ?? ''}`.trim(),
+    manualSteps:
+      findings.findIndex((other) => other.remedy?.byHand === remedy?.byHand) === index ? remedy?.byHand : null,
+  })),
 );
 
 const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
@@ -58,6 +57,7 @@ const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
             >
           </p>
           <p v-if="ofChecks" class="detail">{{ finding.message }}</p>
+          <ToolQuote v-if="finding.quote !== undefined" :quote="finding.quote" />
           <ul v-if="listEffects(finding).length > 0" class="effects detail" aria-label="Effects" data-testid="effects">
             <li v-for="effect in listEffects(finding)" :key="effect">{{ effect }}</li>
           </ul>

@@ -10,6 +10,8 @@ import {
 } from '@lucide/vue';
 import { computed, onScopeDispose, ref, watch, watchEffect } from 'vue';
 import { uncheckedWords } from '../../agent/core/health/full-check/checkup.ts';
+import { listCheckRows } from '../../agent/core/health/presenter/check-rows.ts';
+import type { Problem } from '../../agent/core/health/presenter/problems.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { onAsked } from '../routing/route.ts';
@@ -18,9 +20,7 @@ import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
 import IconButton from '../ui/IconButton.vue';
 import { clockTime } from '../words/time.ts';
-import { listCheckRows } from './check-rows.ts';
 import ProblemCard from './ProblemCard.vue';
-import type { Problem } from './problems.ts';
 
 /** The six checks. One is open at a time, at first that with the worst problem, and the diagram marks what it is about. */
 const { cluster, isFolded } = defineProps<{
@@ -48,7 +48,7 @@ const chosenKey = ref('');
 watch(open, () => (chosenKey.value = ''));
 const findShown = (problems: readonly Problem[]) => problems.find(({ key }) => key === chosenKey.value) ?? problems[0];
 
-const rows = computed(() => listCheckRows(cluster, health.problems, open.value, health.surroundings.guests));
+const rows = computed(() => listCheckRows(health.shown ?? cluster, health.problems, open.value));
 const gaps = computed(() => (cluster.checkup.last === null ? [] : uncheckedWords(cluster.checkup.last)));
 const age = computed(() => {
   const { error, isOld, isRunning, last } = cluster.checkup;

@@ -1,41 +1,28 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { splitManualSteps, USE_DIAGNOSIS, USE_REPAIR } from '../../agent/core/conf/repair-advice.ts';
+import type { Problem } from '../../agent/core/health/presenter/problems.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { canFix, canRepair } from '../stores/repair-offer.ts';
-import { omitAlarmWords } from './harm-headline.ts';
+import { offerRepair } from '../stores/repair-offer.ts';
+import { momentWords } from '../words/time.ts';
 import ManualLink from './ManualLink.vue';
-import type { Problem } from './problems.ts';
 import RemedyButtons from './RemedyButtons.vue';
-import { useHealth } from './store.ts';
+import ToolQuote from './ToolQuote.vue';
 
 /** One problem of a check: its cause, its effect, and what to do. */
 const { cluster, problem } = defineProps<{ cluster: ClusterView; problem: Problem }>();
-const health = useHealth();
 
-/** Longer manual steps are folded. In characters. */
-const MAX_OPEN_STEPS = 160;
-
-/** The buttons take the place of the sentences that name them. */
+/** The manual procedure is folded while a button does the same. */
 const remedy = computed(() => {
-  const { advice, manualSteps } = splitManualSteps(problem.finding.remedy?.text ?? '');
-  const rest = advice
-    .replace(USE_REPAIR, '')
-    .replace(USE_DIAGNOSIS, '')
-    .replace('"Repair…" in the app', 'Repair')
-    .replace(/\b[Tt]he app\b/g, 'Ringmaster')
-    .trim();
-  const isShort = rest === '' && (manualSteps?.length ?? 0) <= MAX_OPEN_STEPS;
-  const isRepairAlone = rest === '' && canFix(cluster, problem.finding);
-  if (canRepair(cluster) && !isShort)
-    return { advice: isRepairAlone ? 'Repair can fix this, and shows its steps first.' : rest, manualSteps };
-  return { advice: `${rest} ${manualSteps ?? ''}`.trim(), manualSteps: null };
+  const { byHand = '', doNot = '', text = '' } = problem.finding.remedy ?? {};
+  return offerRepair(cluster, problem.finding) === null
+    ? { advice: `${text} ${byHand}`.trim(), doNot, manualSteps: '' }
+    : { advice: text, doNot, manualSteps: byHand };
 });
 /** Repair runs these, so their commands are folded. */
 const steps = computed(() =>
   problem.finding.fix === 'steps' ? [...new Set(problem.finding.remedy?.steps?.map(({ title }) => title))] : [],
 );
-const hasAction = computed(() => problem.finding.remedy !== null || (problem.finding.fix ?? 'remedy') !== 'remedy');
+const hasAction = computed(() => problem.finding.remedy !== null || offerRepair(cluster, problem.finding) !== null);
 const label = computed(() =>
   problem.isFailure || problem.tone === 'bad' ? 'Cause' : problem.tone === 'quiet' ? 'Note' : 'Warning',
 );
@@ -44,8 +31,14 @@ const label = computed(() =>
 <template>
   <article class="stack-2 breaks" :data-testid="`finding-${problem.finding.id}`">
     <div>
-      <h3>{{ label }}</h3>
-      <p>{{ omitAlarmWords(problem.cause, health.shownAlarm) }}</p>
+      <h3 class="row-2 spread">
+        {{ label }}
+        <span v-if="problem.sinceMs !== undefined" class="since"
+          >Left the cluster {{ momentWords(problem.sinceMs) }}</span
+        >
+      </h3>
+      <p>{{ problem.cause }}</p>
+      <ToolQuote v-for="quote in problem.quotes" :key="quote.text" :quote="quote" />
     </div>
     <div v-if="problem.effects.length > 0" data-testid="effects">
       <h3>Effect</h3>
@@ -54,13 +47,14 @@ const label = computed(() =>
     <div v-if="hasAction">
       <h3>Action</h3>
       <p v-if="remedy.advice !== ''">{{ remedy.advice }}</p>
+      <p v-if="remedy.doNot !== ''" class="do-not" data-testid="do-not">{{ remedy.doNot }}</p>
       <p v-if="steps.length > (remedy.advice === '' ? 0 : 1)" class="steps muted small-text">
         Steps: {{ steps.join('; ') }}.
       </p>
       <RemedyButtons :cluster="cluster" :finding="problem.finding" />
     </div>
-    <div v-if="remedy.manualSteps !== null || problem.finding.evidence.length > 0" class="muted small-text">
-      <details v-if="remedy.manualSteps !== null" data-testid="manual-steps">
+    <div v-if="remedy.manualSteps !== '' || problem.finding.evidence.length > 0" class="muted small-text">
+      <details v-if="remedy.manualSteps !== ''" data-testid="manual-steps">
         <summary>Manual steps</summary>
         <p>{{ remedy.manualSteps }}</p>
       </details>
@@ -80,7 +74,16 @@ h3 {
   font-weight: 600;
 }
 
-.steps {
+.since {
+  font-weight: 400;
+}
+
+.do-not {
+  font-weight: 600;
+}
+
+.steps,
+p + .do-not {
   margin-top: var(--gap-1);
 }
 

@@ -1,10 +1,11 @@
 <script setup lang="ts">
 import { computed } from 'vue';
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { useNow } from '../design/environment.ts';
-import { describeAlarm } from '../health/alarm-sentence.ts';
 import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';
@@ -14,7 +15,6 @@ import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
-import { verdictTone } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -28,7 +28,7 @@ const guests = computed(() => {
 });
 const offersRepair = computed(() => !cluster.health.isSound && needsRepair(cluster));
 const now = useNow();
-const alarm = computed(() => describeAlarm(cluster, { hosts: fleet.allHosts, guests: [] }, now.value));
+const alarm = computed(() => describeAlarm(cluster.health.alarm, now.value));
 const about = computed(() =>
   [
     cluster.simulated === true ? 'Simulated' : softwareWords(cluster),

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Camera, ChevronsUpDown } from '@lucide/vue';
 import { computed } from 'vue';
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { markEntries } from '../color-and-read-only/mark-menu.ts';
 import { captureOf } from '../routing/address.ts';
@@ -8,7 +9,6 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
-import { verdictTone } from '../words/health-words.ts';
 
 /** The card of the shown cluster with its health. It opens a menu of all clusters. */
 const fleet = useFleet();

@@ -1,12 +1,13 @@
 <script setup lang="ts">
 import { CircleAlert, TriangleAlert } from '@lucide/vue';
-import { computed, watchEffect } from 'vue';
+import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { useNow } from '../design/environment.ts';
-import { describeAlarm, describeReset } from '../health/alarm-sentence.ts';
 import { isAsPlanned } from '../rolling/run-state.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -15,12 +16,11 @@ import { useHealth } from '../health/store.ts';
 import { offerRepair } from '../stores/repair-offer.ts';
 import { whatIf } from '../topology/what-if.ts';
 import Button from '../ui/Button.vue';
-import { rejectedConfWords, verdictTone } from '../words/health-words.ts';
 import { clockTime } from '../words/time.ts';
 
-/** The alarm above every page: one sentence and one button. */
+/** The alarm above every page: the words of the presenter, and one button. */
 interface Alarm {
-  readonly id: 'old-state' | 'cluster-trouble' | 'conf-in-the-way';
+  readonly id: 'old-state' | 'cluster-trouble';
   readonly isBad: boolean;
   readonly sentence: string;
   /** The age of the state, or the time of the next attempt to connect. */
@@ -48,10 +48,8 @@ const showsPanel = computed(
 
 const alarm = computed((): Alarm | null => {
   if (silentSince.value !== null) return describeSilence(silentSince.value);
-  return fleet.cluster && (describeTrouble(fleet.cluster) ?? describeRejection(fleet.cluster));
+  return fleet.cluster && describeTrouble(fleet.cluster);
 });
-
-watchEffect(() => (health.shownAlarm = alarm.value?.sentence ?? ''));
 
 function describeSilence(sinceMs: number): Alarm {
   const state = connectionState.value;
@@ -79,13 +77,17 @@ function awaitsNewNodes({ health: { risks }, members }: ClusterView): boolean {
 /** Another part of the window tells this state: a bar, the drawer, or the card on the overview. */
 function isToldElsewhere(cluster: ClusterView): boolean {
   const { facts, findings, trial } = cluster;
-  const { label, level, risks } = cluster.health;
+  const { level, risks } = cluster.health;
   const hasFailedNode = facts.nodes.some(
     (node) => node.state === 'absent' && !node.isChanging && !node.inStandby && !node.isOff,
   );
   const isChanging = level === 'notice' && !hasFailedNode && findings.some(({ id }) => id === 'changing');
   const isOnlyTimer =
-    trial === undefined && label === 'At risk' && risks.length > 0 && risks.every(({ id }) => id === 'timer-stopped');
+    trial === undefined &&
+    level === 'at-risk' &&
+    !hasFailedNode &&
+    risks.length > 0 &&
+    risks.every(({ id }) => id === 'timer-stopped');
   return (
     route.value.screen === 'overview' ||
     isChanging ||
@@ -98,9 +100,9 @@ function isToldElsewhere(cluster: ClusterView): boolean {
 
 function describeTrouble(cluster: ClusterView): Alarm | null {
   const { asOfMs, findings } = cluster;
-  const { isSound } = cluster.health;
+  const { alarm, isSound, reset } = cluster.health;
   // A reset and frozen guests are an alarm at any time.
-  const isCounting = describeReset(cluster, fleet.hosts, now.value) !== null;
+  const isCounting = asOfMs === null && reset !== null;
   const isUrgent = isCounting || findings.some(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   if (asOfMs === null && !isUrgent && (isSound || isToldElsewhere(cluster))) return null;
   const isSlow = isSound && !isUrgent;
@@ -109,7 +111,7 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
     isBad: isUrgent || verdictTone(cluster.health) === 'bad',
     sentence: isSlow
       ? 'The nodes are responding slowly.'
-      : describeAlarm(cluster, health.surroundings, now.value, health.problems, showsPanel.value),
+      : describeAlarm(alarm, isCounting ? now.value : undefined, health.shown?.guests),
     ...(asOfMs !== null && { note: `State as of ${clockTime(asOfMs)}` }),
     isCounting,
     action: isSlow ? null : chooseAction(cluster),
@@ -131,6 +133,8 @@ function chooseAction(cluster: ClusterView): Action {
     return { text: 'Recover guests…', isPrimary: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
   }
   if (repair) return repair;
+  if (worst?.finding.fault === 'conf-rejected' && route.value.screen !== 'configuration')
+    return { text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) };
   const showsCause = showsPanel.value && health.shownCheck === health.worst;
   if (showsCause && cluster.capabilities.isLive && members.some(({ down }) => down !== null))
     return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
@@ -142,18 +146,6 @@ function showCause(): void {
   health.chosen = null;
   goTo({ screen: 'topology', rest: '' });
   document.querySelector<HTMLElement>(`[data-testid="health-${health.worst}"] button`)?.focus();
-}
-
-/** The Configuration screen says it itself, with the ways to fix it. */
-function describeRejection(cluster: ClusterView): Alarm | null {
-  const { rejectedConf } = cluster;
-  if (rejectedConf === null || route.value.screen === 'configuration' || isExplainedByTrial(cluster)) return null;
-  return {
-    id: 'conf-in-the-way',
-    isBad: true,
-    sentence: rejectedConfWords(rejectedConf).headline,
-    action: { text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) },
-  };
 }
 </script>
 

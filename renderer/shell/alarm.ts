@@ -1,6 +1,8 @@
 /** Tells outside of the page's contents how the clusters are: toasts, notifications, the window's title and its icon. */
 import { computed, watch, watchEffect } from 'vue';
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { nameVersion } from '../../agent/core/conf/version-words.ts';
+import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import { restWords } from '../../agent/core/rolling/words.ts';
@@ -9,13 +11,11 @@ import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { useLocalConf } from '../configuration/local-file.ts';
 import { silentSince } from '../connection/freshness.ts';
 import icon from '../design/icon.svg?raw';
-import { describeAlarm } from '../health/alarm-sentence.ts';
 import { isAsPlanned } from '../rolling/run-state.ts';
 import { route } from '../routing/route.ts';
 import { labelScreen } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
-import { verdictTone } from '../words/health-words.ts';
 import { notify } from './notifications.ts';
 import { isExplainedBy } from './planned-work.ts';
 import { isOnTrial, trialEndWords } from '../words/trial-words.ts';
@@ -53,10 +53,7 @@ export function useAlarm(): void {
 
   watchEffect(() => {
     const { screen } = route.value;
-    const trouble =
-      worst.value === null
-        ? null
-        : `${worst.value.name}: ${worst.value.health.label.replace(/^[A-Z](?=[a-z]| )/, (letter) => letter.toLowerCase())}`;
+    const trouble = worst.value === null ? null : `${worst.value.name}: ${worst.value.health.label}`;
     const page = labelScreen(screen, fleet).text;
     const tried = fleet.clusters.find(isOnTrial);
     const trial = tried?.trial === undefined ? null : `${tried.name}: ${nameVersion(tried.trial.version)} unconfirmed`;
@@ -93,7 +90,7 @@ export function useAlarm(): void {
         told.set(id, health);
         if (alarmOf(before) === alarmOf(health)) continue;
         const isGood = health.isSound;
-        const words = isGood ? health.headline : describeAlarm(cluster, { hosts: fleet.hosts, guests: [] }, Date.now());
+        const words = describeAlarm(health.alarm, Date.now());
         // The strip above the page tells the trouble of the cluster that is shown.
         if (isGood || id !== fleet.cluster?.id)
           toasts.showHealth(isGood ? 'good' : isWorse(health.level, before.level) ? 'bad' : 'warn', name, words, id);

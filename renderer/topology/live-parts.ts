@@ -2,7 +2,7 @@
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { machineOf } from '../addresses/address-offers.ts';
 import { linksOf } from '../addresses/choices.ts';
-import type { Problem } from '../health/problems.ts';
+import type { Problem } from '../../agent/core/health/presenter/problems.ts';
 import { applyEvidence, listPartitions, readPaths } from '../diagram/link-evidence.ts';
 import { predictRoles } from '../diagram/link-roles.ts';
 import { listLiveStates } from '../diagram/live-state.ts';

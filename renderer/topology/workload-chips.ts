@@ -1,7 +1,7 @@
 /** The resources and guests of a node as chips. Pure. */
 import type { NodeServices } from '../../agent/core/health/topology/services.ts';
 import type { GuestView } from '../../electron/host/api.ts';
-import type { WorkloadFaults } from '../health/workload-faults.ts';
+import type { WorkloadFaults } from '../../agent/core/health/presenter/workload-faults.ts';
 import { dragToMigrate, findGuest, isInHa, nameOf, runs, stateOf } from '../words/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 

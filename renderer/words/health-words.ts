@@ -1,13 +1,7 @@
 /** Says in words what is wrong with a cluster. Pure. */
-import { listed } from '../../agent/core/conf/named-node.ts';
-import type { ClusterHealth, ClusterMember, ClusterView } from '../../electron/host/api.ts';
-import type { Tone } from './host-words.ts';
+import { listNames } from '../../agent/core/health/presenter/names.ts';
+import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { momentWords } from './time.ts';
-
-export function verdictTone({ level, reset, risks }: ClusterHealth): Tone {
-  if (level === 'good') return 'good';
-  return reset === null && risks.length === 0 && (level === 'notice' || level === 'degraded') ? 'warn' : 'bad';
-}
 
 /** The node runs its engine, but the other nodes cannot reach it. */
 export const isCutOff = ({ down, trouble }: ClusterMember): boolean =>
@@ -45,9 +39,6 @@ function downWords(members: readonly ClusterMember[]): string {
 
 /** `pve1, pve2 and 3 more`. */
 export const nameList = (members: readonly ClusterMember[]): string => listNames(members.map(({ name }) => name));
-
-export const listNames = (names: readonly string[], max = 3): string =>
-  names.length > max ? `${names.slice(0, max - 1).join(', ')} and ${names.length - max + 1} more` : listed(names);
 
 /** Nodes keep an older corosync.conf, because the newest one cannot work. */
 export function rejectedConfWords({ nodes, version, runs, reason, line }: NonNullable<ClusterView['rejectedConf']>): {

@@ -1,8 +1,9 @@
 /** The statements that the page makes about a cluster, as texts, and the rules by which two of them contradict each other. */
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { parseFirewall } from '../../agent/core/firewall/conf/index.ts';
+import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import type { ClusterView, FirewallState, GuestView, HostView } from '../../electron/host/api.ts';
-import { describeAlarm } from '../../renderer/health/alarm-sentence.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
 import { nodeFacts } from '../../renderer/diagram/node-facts.ts';
 import { centreWords, partsOf } from '../../renderer/topology/islands.ts';
@@ -10,7 +11,6 @@ import { survivals } from '../../renderer/topology/outcome.ts';
 import { withoutSilentNodes } from '../../renderer/words/cluster-words.ts';
 import { firewallSwitch, isSwitchedOn } from '../../renderer/words/firewall-words.ts';
 import { stateOf } from '../../renderer/words/guest-facts.ts';
-import { verdictTone } from '../../renderer/words/health-words.ts';
 import { brokenIn } from '../../renderer/words/member-links.ts';
 
 export interface Statements {
@@ -69,7 +69,7 @@ export function statementsOf(
   const known = { cluster, details: null, guests: [], operations: [] };
   return {
     sidebar: { tone: verdictTone(health), words: health.label },
-    strip: health.isSound ? '' : describeAlarm(cluster, { hosts, guests: [] }, Date.now()),
+    strip: health.isSound ? '' : describeAlarm(health.alarm, Date.now()),
     centres: parts.map((part) => {
       const { needed, state, votes } = centreWords(cluster, parts.length > 1 ? part : null);
       return `${state} ${votes} ${needed}`;
@@ -108,7 +108,7 @@ export function contradictions({
     deny(words.startsWith('Quorate') && Number(votes) < Number(needed), 'a ring is quorate with too few votes');
     deny(!words.startsWith('Quorate') && words.includes('writable'), 'a ring without quorum is writable');
   }
-  const isHalted = /^(Read-only|Unreachable)/.test(strip);
+  const isHalted = /(^|\. )(Read-only|The cluster is read-only|Unreachable)/.test(strip);
   deny(isHalted && centre.includes('writable'), 'the strip says read-only, and the ring writable');
   deny(
     !isHalted && /^(No quorum|Unreachable|Engine down)|read-only/.test(centre),
@@ -143,7 +143,7 @@ export function contradictions({
     /can tolerate (one|\d+) (more|node)/.test(strip) && survives === 'no',
     'the strip survives a failure, and the panel does not',
   );
-  const isFragile = isHalted || /^Degraded|failure makes the cluster read-only/.test(strip);
+  const isFragile = isHalted || /Degraded|failure makes the cluster read-only/.test(strip);
   deny(isFragile && survives !== null && survives !== 'no', 'the panel survives a failure, and the strip does not');
 
   const inRing = asked.filter(

@@ -65,7 +65,8 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const facts = ownFacts(node, seen);
       const findings = allFindings(facts).map(printedFinding);
       const { contest } = facts.cluster;
-      const { checkup, refusing, verdict } = await ownVerdict(node, seen);
+      const assessed = await ownVerdict(node, seen);
+      const { checkup, health: verdict, refusing } = assessed;
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
       const { headline, level, survives } = verdict;
       const checks = verdict.checks.map(printedCheck);

@@ -7,7 +7,8 @@ import { assessReports } from '../../core/health/cluster/assess.ts';
 import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';
 import { finding, type Finding } from '../../core/health/finding.ts';
-import { verdictOf, type Verdict } from '../../core/health/verdict.ts';
+import type { AssessedCluster } from '../../core/health/presenter/shown.ts';
+import { verdictOf } from '../../core/health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/full-check/last-checkup.ts';
 import type { Node } from '../../node/node.ts';
 import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';
@@ -76,7 +77,7 @@ async function findApplyLosses(node: Node): Promise<Finding[]> {
 export async function ownVerdict(
   node: Node,
   state: NodeState,
-): Promise<{ verdict: Verdict; checkup: LastCheckup | null; refusing: readonly Finding[] }> {
+): Promise<AssessedCluster & { checkup: LastCheckup | null; refusing: readonly Finding[] }> {
   const [checkup, standby, lost, harm] =
     state.tree === null
       ? [null, [], [], []]
@@ -96,7 +97,7 @@ export async function ownVerdict(
   const { checks, findings } = runChecks(facts);
   const verdict = verdictOf(facts.cluster, checks, [...findings, ...refusing, ...harm, ...examined]);
   const emptied = findings.filter(({ id }) => id === TREE_EMPTIED.id);
-  return { verdict, checkup, refusing: [...emptied, ...refusing, ...harm] };
+  return { facts: facts.cluster, health: verdict, checkup, refusing: [...emptied, ...refusing, ...harm] };
 }
 
 const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

@@ -86,7 +86,7 @@ export async function readStopFacts(
   work?: NodeWork,
 ): Promise<StopFacts> {
   const { tree } = node;
-  const [rrd, guests, underWay, pacemaker, { verdict }] = await Promise.all([
+  const [rrd, guests, underWay, pacemaker, { health: verdict }] = await Promise.all([
     readOrNull(tree, '.rrd'),
     guestsOn(tree, wanted.name ?? `node ${wanted.nodeId}`),
     changeUnderWay(tree),

@@ -8,6 +8,7 @@ import { nodeLayout } from '../../os/layout.ts';
 import { withinOr } from '../../os/wait.ts';
 import { collectReport, reportName, type ReportContents } from '../../core/support-report/collect.ts';
 import { visibleLine } from '../../core/visible-text.ts';
+import { ownVerdict } from './own-facts.ts';
 import { checkCluster } from './check-cluster.ts';
 import { clusterSources } from './cluster-logs.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
@@ -54,6 +55,10 @@ export function addReportCommand(program: Command, context: PvecmContext): void 
           sinceMs: options.since ?? readTime(USUAL_SPAN),
           mark: randomBytes(12).toString('hex'),
           knownFindings: [],
+          assess: async () => {
+            const state = await withinOr(context.look(), LOOK_MS, null);
+            return state && withinOr(ownVerdict(context.node, state), LOOK_MS, null);
+          },
           checkUp: async () => {
             const state = await withinOr(context.look(), LOOK_MS, null);
             if (state === null) throw new Error('the daemons on this node are not responding');

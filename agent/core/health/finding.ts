@@ -88,18 +88,28 @@ export interface Port {
 }
 
 /**
- * `twice`: it runs on several nodes. `down`: it should run, and does not. `awaits-fencing`: HA starts it only after a node is fenced.
+ * `twice`: it runs on several nodes. `promoted-twice`: several nodes have its promoted instance.
+ * `down`: it should run, and does not. `awaits-fencing`: HA starts it only after a node is fenced.
  * `frozen`: HA does not recover it. `not-promoted`: it runs, but no instance has the promoted role. `failing`: it has failed, and a
  * node may still run it. `unprotected`: it runs, but would not be recovered after a node failure.
  */
-export const FATES = ['twice', 'down', 'awaits-fencing', 'frozen', 'not-promoted', 'failing', 'unprotected'] as const;
+export const FATES = [
+  'twice',
+  'promoted-twice',
+  'down',
+  'awaits-fencing',
+  'frozen',
+  'not-promoted',
+  'failing',
+  'unprotected',
+] as const;
 export type Fate = (typeof FATES)[number];
 
 export interface WorkloadFate {
   /** The id of a resource, or of a guest as HA writes it: `vm:100`. */
   readonly id: string;
   readonly fate: Fate;
-  /** With `twice`, the nodes that run it. With `awaits-fencing`, the nodes that must be fenced. */
+  /** With a double start, the nodes that have a copy. With `awaits-fencing`, the nodes that must be fenced. */
   readonly nodes?: readonly string[];
 }
 
@@ -136,6 +146,8 @@ export interface Finding {
   readonly links?: readonly number[];
   /** The nodes that their watchdogs will reset. */
   readonly resets?: readonly string[];
+  /** The resource that is faulty. Its other workloads are down because they depend on this one. */
+  readonly resource?: string;
   /** Each workload that it affects. */
   readonly workloads?: readonly WorkloadFate[];
   readonly quote?: Quote;
@@ -193,7 +205,7 @@ export const toFixTarget = ({ check, fault, id, impact, nodes, remedy, subjects 
 /** A pure function. A rule whose facts are unknown finds nothing. */
 export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => readonly Found[];
 
-type OptionalField = 'cause' | 'detail' | 'links' | 'ports' | 'quote' | 'resets' | 'summary' | 'workloads';
+type OptionalField = 'cause' | 'detail' | 'links' | 'ports' | 'quote' | 'resets' | 'resource' | 'summary' | 'workloads';
 
 export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | OptionalField>> {
   readonly remedy?: Remedy | string | null;
@@ -201,7 +213,7 @@ export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | Op
 
 export function finding(id: string, severity: Severity, lead: string, details: Details = {}): Finding {
   const { evidence = [], nodes = [], remedy = null } = details;
-  const { cause, detail, links, ports, quote, resets, summary, workloads } = details;
+  const { cause, detail, links, ports, quote, resets, resource, summary, workloads } = details;
   return {
     id,
     severity,
@@ -214,6 +226,7 @@ export function finding(id: string, severity: Severity, lead: string, details: D
     ...(ports && { ports }),
     ...(links && { links }),
     ...(resets && { resets }),
+    ...(resource && { resource }),
     ...(workloads && { workloads }),
     ...(quote && { quote }),
     evidence,

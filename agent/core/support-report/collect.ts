@@ -1,6 +1,9 @@
 /** Collects a report to send: the logs, files, findings and incidents of a cluster. `pvecm report` and the app bring the way to the nodes. */
 import type { ConfNode } from '../conf/index.ts';
 import { findingText, type Finding } from '../health/finding.ts';
+import { formatChecks, formatProblems } from '../health/presenter/plain-text.ts';
+import type { AssessedCluster } from '../health/presenter/shown.ts';
+import { withFindings } from '../health/verdict.ts';
 import { sidesOf, type Explanation } from '../incidents/incident.ts';
 import { REMOVED } from '../incidents/lines/secrets.ts';
 import { LineSplitter } from '../incidents/lines/split-lines.ts';
@@ -27,6 +30,8 @@ export interface ReportRequest {
   readonly conf: string | null;
   /** The findings that are known without a check-up. They stand in when it fails. */
   readonly knownFindings: readonly Finding[];
+  /** Null when the nodes do not tell. */
+  assess(): Promise<AssessedCluster | null>;
   checkUp(): Promise<{ readonly findings: readonly Finding[] }>;
   /** Resolves to a capture of the cluster, whose script has removed the secrets on the nodes. */
   capture?(): Promise<string>;
@@ -128,6 +133,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
     gaps.push(`The health check results are missing (${withoutFullStop(messageOf(error))}).`);
     return { findings: request.knownFindings };
   });
+  const assessed = await request.assess().catch(() => null);
   const [capture, logs, nodes] = await Promise.all([
     request.capture?.().catch((error: unknown) => {
       gaps.push(`The capture is missing (${withoutFullStop(messageOf(error))}).`);
@@ -141,6 +147,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   // The answer quotes parts of lines, in which the filter might not recognise a secret.
   const explanation = await explainNodes(logs, nowMs, { nodelist, sinceMs }, (log) => cleanText(log, filter));
   const found = filter.data(checkup);
+  const status = filter.text(describeStatus(assessed, checkup.findings));
 
   const files = [
     ...(conf === null ? [] : [textFile('corosync.conf', null, filter.text(conf))]),
@@ -165,7 +172,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
     missing: filter.data([...readingNotes(logs), ...nodes.flatMap(({ missing }) => missing), ...gaps]),
   };
   const all = [
-    textFile('README.md', null, readme(contents, explanation, found.findings)),
+    textFile('README.md', null, readme(contents, explanation, status)),
     jsonFile('report.json', contents),
     ...files,
   ];
@@ -177,9 +184,28 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   };
 }
 
-function readme(contents: ReportContents, { incidents }: Explanation, findings: readonly Finding[]): string {
-  const section = (title: string, lines: readonly string[]): string =>
-    `## ${title}\n\n${lines.map((line) => `- ${visibleLine(line)}`).join('\n') || 'None.'}\n`;
+const section = (title: string, lines: readonly string[]): string =>
+  `## ${title}\n\n${lines.map((line) => `- ${visibleLine(line)}`).join('\n') || 'None.'}\n`;
+
+/** `findings`: those of the health check that was just run. */
+function describeStatus(assessed: AssessedCluster | null, findings: readonly Finding[]): string {
+  if (assessed === null)
+    return section(
+      'Findings',
+      findings.map((found) => `${found.severity}: ${findingText(found)}`),
+    );
+  const cluster = withFindings(assessed, findings);
+  const { headline, label } = cluster.health;
+  return [
+    section(`Status: ${visibleLine(label)}`, [headline, ...formatChecks(cluster)]),
+    section(
+      'Findings',
+      formatProblems(cluster).map((lines) => lines.join(' ')),
+    ),
+  ].join('\n');
+}
+
+function readme(contents: ReportContents, { incidents }: Explanation, status: string): string {
   return [
     `# Support bundle for cluster ${visibleLine(contents.cluster)}\n`,
     `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys are replaced with "${REMOVED}".`,
@@ -187,13 +213,10 @@ function readme(contents: ReportContents, { incidents }: Explanation, findings: 
     ...(contents.files.some(({ path }) => path === 'cluster.capture')
       ? ['To see the topology and the findings, unpack the bundle and drop cluster.capture on the window.\n']
       : []),
+    status,
     section(
       'Incidents',
       incidents.map(({ begin, summary }) => `${begin} ${summary}`),
-    ),
-    section(
-      'Findings',
-      findings.map((one) => `${one.severity}: ${findingText(one)}`),
     ),
     section('Not collected', contents.missing),
     section(

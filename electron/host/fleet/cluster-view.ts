@@ -21,7 +21,14 @@ import { formatRingId } from '../../../agent/core/totem/ids.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
 import { resetOf } from './health.ts';
-import { armedWatchdogOf, diskVersionOf, troubleOn, openFirewallChangeOf, openApplyOf } from './host-facts.ts';
+import {
+  armedWatchdogOf,
+  diskVersionOf,
+  expiringWatchdogOf,
+  troubleOn,
+  openFirewallChangeOf,
+  openApplyOf,
+} from './host-facts.ts';
 import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
 import { explainStoreFaults } from '../../../agent/core/health/node/store-fault.ts';
@@ -58,10 +65,11 @@ export function withCheckup<State extends ClusterState>(cluster: State, checkup:
     found.isDeferred === true && contest === undefined ? [] : deferAdvice(found, contest),
   );
   const news = stored.filter((found) => !isOutdated(found));
+  const ofNodes = cluster.health.causes.filter(({ isFromNode }) => isFromNode);
   return {
     ...cluster,
     checkup: { ...checkup, last: checkup.last && { ...checkup.last, news: stored } },
-    health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...news]),
+    health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...ofNodes, ...news]),
   };
 }
 
@@ -94,10 +102,14 @@ export function observeCluster(
     hosts.some((known) => known.id === host.id) ? [] : { id: host.id, address: '', connection: null },
   );
   const known = [...hosts, ...unlisted];
+  const expiring = new Set(observed.flatMap((host) => (expiringWatchdogOf(host) === null ? [] : host.id)));
   const cluster = {
     hosts: observed,
     others: others.map(observedHostOf),
-    entries: known.map((host) => toHostEntry(host, resets.get(host.id)?.resetsAtMs)),
+    entries: known.map((host) => ({
+      ...toHostEntry(host, resets.get(host.id)?.resetsAtMs),
+      isWatchdogExpiring: expiring.has(host.id),
+    })),
     lastNodes: previous?.members ?? [],
     ...operation,
     shownBefore: previous?.findings ?? [],

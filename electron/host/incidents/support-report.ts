@@ -28,6 +28,7 @@ export async function supportReport(
     mark: id,
     conf: null,
     knownFindings: [...members.flatMap((member) => member.findings ?? []), ...findings],
+    assess: async () => fleet.cluster(clusterId),
     checkUp: () => checkCluster(fleet, clusterId),
     ...(adopted !== null && { capture }),
   });

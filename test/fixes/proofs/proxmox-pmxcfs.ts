@@ -97,7 +97,7 @@ export const STOPPED_WITH_GUEST: PveProof = {
     await rig.waitForResetAlarm();
   },
   async byHand(rig, finding) {
-    assert.equal(rig.on.cluster.health.reset, 'hp2 has no /etc/pve, so its watchdog will reset it.');
+    assert.deepEqual(rig.on.cluster.health.reset?.nodes, ['hp2']);
     await rig.runSteps(finding);
   },
   verify: (rig) => rig.assertReplicates('hp2'),

@@ -9,7 +9,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findingText, withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { listProblems } from '../../../renderer/health/problems.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { ALARM_MS, assertProtectsFirst } from '../../fixes/forced-quorum.ts';
 import { ProceduresOnPve } from '../adopted/proxmox/procedures-on-pve.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
@@ -35,8 +35,7 @@ describe('the urgent fixes on Proxmox VE', { skip: whyNoHosts() }, () => {
   let faultMs = 0;
 
   const log = (event: string): void => console.log(`${((Date.now() - faultMs) / 1000).toFixed(1)} s: ${event}`);
-  const listCauses = (): Finding[] =>
-    listProblems(on.cluster, { hosts: on.app.snapshot().hosts, guests: [] }).map(({ finding }) => finding);
+  const listCauses = (): Finding[] => listProblems(on.cluster).map(({ finding }) => finding);
   const describeState = (): string => [on.cluster.health.headline, ...listCauses().map(findingText)].join('\n');
   const listRuns = async (): Promise<string[]> =>
     (await on.hosts.cluster.lab.readRuns()).map(({ endMs, id, node }) => `${id} ${node}${endMs ? ' ended' : ''}`);

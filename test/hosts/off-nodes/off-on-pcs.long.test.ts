@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { listProblems } from '../../../renderer/health/problems.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
 import { OffSession, RUNNING, withToken } from './off-session.ts';
@@ -98,7 +98,7 @@ describe('a node of a pcs cluster that is off on purpose', { skip: whyNoHosts(),
       (await hp3.attempt('journalctl -b -u corosync | grep "my config version"')).code === 0;
     assert.ok(await until(hasExited, 60_000, 1000));
     await on.waitFor('the cause', ({ findings }) => findings.some(({ fault }) => fault === 'stranded'));
-    const problems = JSON.stringify(listProblems(on.cluster, { hosts: on.app.snapshot().hosts, guests: [] }));
+    const problems = JSON.stringify(listProblems(on.cluster));
     assert.match(problems, /hp3 cannot rejoin the cluster.*copy \/etc\/corosync\/corosync.conf from hp[12] to hp3/);
     assert.doesNotMatch(problems, /cables/);
     await hp3.run(

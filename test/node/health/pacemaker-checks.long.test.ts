@@ -184,7 +184,7 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     });
     const message = 'vip and app are not running: service is banned from db1 and db2, and db3 is in standby.';
     assert.deepEqual(listFaults(cluster), [`error resource-banned: ${message}`]);
-    assert.ok(cluster.verdict.headline.startsWith(message), cluster.verdict.headline);
+    assert.match(cluster.verdict.headline, /^No node can run /);
     assert.equal(cluster.findings[0]?.effects?.[0]?.message, 'app depends on vip.');
     assert.match(answerOf(await fix(cluster), 'workloads', 'app'), /^yes: It is running on db[12]\./);
   });

@@ -105,7 +105,7 @@ describe('what is said of an adopted cluster', () => {
       }
       return adopted([{ name: 'db1', facts: last ?? assert.fail() }]).view.health.headline;
     };
-    assert.match(headlineAfter(0, 40, 70), /^Cluster messages are being lost/);
+    assert.match(headlineAfter(0, 40, 70), /^The cluster keeps retransmitting messages/);
     assert.match(headlineAfter(0, 400, 400), /^All nodes are online/);
   });
   test('nothing of a node that was removed and is off', () => {
@@ -439,14 +439,14 @@ describe('a node that runs Corosync without Pacemaker', () => {
 
   test('puts the cluster at risk without a health check', () => {
     assert.equal(healthOf(running, running, running).label, 'Healthy');
-    assert.equal(healthOf(running, stopped, running).headline, 'At risk. Pacemaker is not running on db2.');
+    assert.equal(healthOf(running, stopped, running).headline, 'Pacemaker is not running on db2.');
     const configured = {
       packages,
       cib: said('<cib><configuration><resources><primitive id="web"/></resources></configuration></cib>'),
     };
     assert.equal(
       healthOf(configured, configured, configured).headline,
-      'At risk. Pacemaker is not running on db1, db2 and db3.',
+      'Pacemaker is not running on db1, db2 and db3.',
     );
   });
 

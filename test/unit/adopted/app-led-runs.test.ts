@@ -55,7 +55,7 @@ test('after more than an hour it asks first, and the tray tells that once', asyn
   const { runs, view, world } = appWith(context);
   let seen: SeenClusters = new Map();
   const news = (): string[] => {
-    const health = { level: 'good', headline: '', isSound: true, risks: [] } as const;
+    const health = { level: 'good', alarm: [], isSound: true, risks: [] } as const;
     const found = look(
       seen,
       [{ ...CLUSTER, findings: [], members: [], reportedBy: 'pve1', health, rolling: view() ?? assert.fail() }],

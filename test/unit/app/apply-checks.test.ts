@@ -120,7 +120,7 @@ test('a rollback that differs is never healthy, and is polled until it holds', a
   assert.deepEqual([view().trial?.phase, results.length], ['revert', 0], 'the resource may still be starting');
   await pass(10);
   assert.equal(view().trial, undefined);
-  assert.equal(view().health.headline, `At risk. The rollback of version 15 is incomplete: ${STOPPED.text}`);
+  assert.equal(view().health.headline, `The rollback of version 15 is incomplete: ${STOPPED.text}`);
   assert.deepEqual(results[0]?.comparison?.losses, [STOPPED]);
 
   world.answer = new Error('SSH timed out.');

@@ -47,7 +47,7 @@ describe('the place of the window', () => {
 
 /** A cluster without findings. */
 const withHealth = (level: Level, headline: string) => ({
-  health: { level, headline, isSound: level === 'good', risks: [] },
+  health: { level, alarm: [headline], isSound: level === 'good', risks: [] },
   findings: [],
   members: [],
   reportedBy: 'pve1',

@@ -48,7 +48,7 @@ describe('the picture of a cluster', () => {
     const seen = view(broken(two, 3), broken(three, 2), witness({ local: 1 }));
     assert.equal(
       seen.health.headline,
-      'pve2 and pve3 reach each other only through pve1: one failure makes the cluster read-only.',
+      'pve2 and pve3 reach each other only through pve1. One failure makes the cluster read-only.',
     );
     assert.deepEqual(
       seen.members.map(({ ifItFailed }) => ifItFailed?.quorate),
@@ -78,7 +78,7 @@ describe('the picture of a cluster', () => {
   test('without quorum it says what is missing', () => {
     const seen = view(witness({ local: 1, ring: [1] }), witness({ local: 2 }, false), witness({ local: 3 }, false));
     assert.equal(seen.summary, 'No quorum: 1 of 3 votes, 2 needed.');
-    assert.equal(seen.health.headline, 'Read-only until one more node returns.');
+    assert.equal(seen.health.headline, 'pve2 and pve3 are offline. Read-only until one more node returns.');
     assert.equal(seen.writability, 'read-only');
     const five = view(witness({ local: 1, nodes: 5, ring: [1] }));
     assert.match(five.health.headline, /until 2 more nodes return\.$/);
@@ -92,8 +92,8 @@ describe('the picture of a cluster', () => {
       const quorum = { ...engine.quorum, expectedVotes: 5, witness: device };
       return view({ ...host, report: { ...host.report, engine: { ...engine, quorum } } }).health.headline;
     };
-    assert.equal(headline([1]), 'Read-only until one more node returns and the QDevice votes.');
-    assert.equal(headline([1, 2]), 'Read-only until the QDevice votes, or one more node returns.');
+    assert.match(headline([1]), /\. Read-only until one more node returns and the QDevice votes\.$/);
+    assert.match(headline([1, 2]), /\. Read-only until the QDevice votes, or one more node returns\.$/);
   });
   test('the quorate side of a partition is believed, whichever report comes first', () => {
     const minority = witness({ local: 1, ring: [1] });
@@ -150,7 +150,7 @@ describe('the picture of a cluster', () => {
       seen.members.map(({ trouble }) => trouble),
       [{ part: 'files', reason: 'it crashed.' }, null, { part: 'engine', reason: 'it does not answer.' }],
     );
-    assert.match(seen.health.headline, /^Degraded: /);
+    assert.match(seen.health.headline, /^The cluster engine is down on pve3\..* Degraded: /);
   });
   test('a node whose engine is down is not believed over one that is in the ring', () => {
     const down = witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } });
@@ -161,10 +161,7 @@ describe('the picture of a cluster', () => {
   });
   test('with every engine down the reason is shown and nobody is a member', () => {
     const seen = view(witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
-    assert.match(
-      seen.health.headline,
-      /: no reachable node is a cluster member, and the cluster engine on pve1 is down\.$/,
-    );
+    assert.match(seen.health.headline, /^The cluster engine is down on pve1\..* The cluster is read-only\.$/);
     assert.deepEqual(seen.members[0]?.status, { state: 'stopped', why: 'It crashed.' });
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
   });
@@ -194,7 +191,7 @@ describe('the picture of a cluster', () => {
       [trouble.reason, null, { state: 'online' }],
     );
     assert.equal(seen.health.level, 'notice');
-    assert.match(seen.health.headline, /^There is a host name, address or disk problem on 1 node: /);
+    assert.match(seen.health.headline, /^pve\d: The disk of \/var\/log is full\.$/);
   });
   test('a node that runs alone tells why; without a cause only what is known is shown', () => {
     const alone = witness({ local: 1, ring: [1] });

@@ -82,10 +82,13 @@ describe('the health of a cluster', () => {
   };
   test('is judged by what one more failure would do', () => {
     assert.equal(health(5, 0), 'good 2: All nodes are online.');
-    assert.equal(health(5, 1), 'notice 1: 1 node down: the cluster can tolerate one more failure.');
-    assert.equal(health(5, 2), 'degraded 0: Degraded: one more failure makes the cluster read-only.');
-    assert.equal(health(5, 3), 'read-only 0: Read-only until one more node returns.');
-    assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster can tolerate one node failure.');
+    assert.equal(health(5, 1), 'notice 1: pve1 is offline. The cluster can tolerate one more failure.');
+    assert.equal(
+      health(5, 2),
+      'degraded 0: pve1 and pve2 are offline. Degraded: one more failure makes the cluster read-only.',
+    );
+    assert.equal(health(5, 3), 'read-only 0: pve1, pve2 and pve3 are offline. Read-only until one more node returns.');
+    assert.equal(health(3, 0, true), 'notice 1: A link is down.');
   });
   test('advises no fewer votes while this app reaches the absent node', () => {
     const headline = (engine: 'corosync' | 'totem', isOn: boolean): string => {
@@ -113,23 +116,23 @@ describe('the health of a cluster', () => {
   });
   test('gives no alarm for a node in standby, and one for the next that is down', () => {
     assert.equal(
-      health(3, 1, false, { inStandby: true }),
-      'notice 0: 1 node in standby: one failure makes the cluster read-only.',
+      health(3, 1, false, { inStandby: true, status: { state: 'standby' } }),
+      'notice 0: 1 node in standby. One failure makes the cluster read-only.',
     );
     assert.equal(
-      health(5, 2, false, { inStandby: true }),
-      'degraded 0: Degraded: one more failure makes the cluster read-only.',
+      health(5, 2, false, { inStandby: true, status: { state: 'standby' } }),
+      'degraded 0: pve2 is offline. Degraded: one more failure makes the cluster read-only.',
     );
   });
   test('gives no alarm for a node that this app is just changing', () => {
     assert.equal(
-      health(4, 1, false, { isChanging: true }),
-      'notice 0: 1 node being changed: one failure makes the cluster read-only.',
+      health(4, 1, false, { isChanging: true, status: { state: 'changing' } }),
+      'notice 0: 1 node being changed. One failure makes the cluster read-only.',
     );
   });
   test('names a witness that votes for no node', () => {
     const said = (votes: boolean): string => health(2, 0, false, {}, !votes);
-    assert.match(said(false), /^notice .*The QDevice is not voting: /);
+    assert.match(said(false), /^notice .*The QDevice is not voting\. One failure /);
     assert.match(said(true), /^good /);
   });
   test('is good with two nodes, although one failure stops writes: nothing is broken', () => {

@@ -47,8 +47,8 @@ test('Healthy needs a DC, and every resource in its requested state', () => {
   assert.deepEqual([unmanaged.health.label, unmanaged.findings[0]?.summary], ['Healthy', 'app is unmanaged']);
   for (const [answers, words] of [
     [pacemaker({ dc: '' }), /no DC/],
-    [pacemaker({ on: '' }), /^app is not running/],
-    [pacemaker({ resource: 'failed="true"' }), /^app is not running: app has failed\./],
+    [pacemaker({ on: '' }), /\. app is down\./],
+    [pacemaker({ resource: 'failed="true"' }), /^app has failed\. app is down\./],
     [pacemaker({ options: 'maintenance-mode="true"' }), /maintenance mode/],
     [{ ...pacemaker(), monitor: { kind: 'late' } }, /unknown: no node has reported the status of Pacemaker/],
   ] as const) {
@@ -127,7 +127,7 @@ test('two partitions with quorum are a split brain, each with its own votes, and
     facts('db3', { ...majority, quorum: partition([2, 3], 3, 3) }),
   ]);
   assert.equal(view.health.level, 'split-brain');
-  assert.match(view.health.headline, /app is running twice: on db1 and db3\. Quorum is forced on db1/);
+  assert.match(view.health.headline, /app is running twice, which can corrupt data\. Quorum is forced on db1/);
   assert.deepEqual(
     view.islands.map(({ nodeIds, votes }) => [nodeIds, votes.total, votes.needed]),
     [
@@ -271,7 +271,7 @@ test('a link that is down does not hide that HA is disarmed', () => {
   const cmap = said(`${recorded('knet.cmap')}nodelist.node.0.ring1_addr (str) = 10.243.115.1\n`);
   const disarmed = { manager: { disarm: { state: 'disarmed' } } };
   const hosts = [...onProxmox({ stats, cmap }, disarmed).slice(0, 1), ...onProxmox({}, disarmed).slice(1)];
-  assert.match(assess(hosts).health.headline, /link is down.* HA is disarmed: it does not fence nodes/);
+  assert.match(assess(hosts).health.headline, /^Link 0 .* is down.* HA is disarmed: it does not fence nodes/);
 });
 
 /** hosts/security/footprint-pcs has this state on a real Corosync. */

@@ -120,7 +120,7 @@ const majority = pacemaker({ dc: 'db2', on: 'db2' });
 const UNRELATED: Readonly<Record<string, readonly [Moment, RegExp]>> = {
   'another node loses power': [
     [{ ...pcs, quorum: partition([1, 3]) }, null, { ...pcs, quorum: partition([1, 3], 3, 3) }],
-    /^Degraded/,
+    /db2\b.* Degraded/,
   ],
   'Corosync crashes on another node': [
     [
@@ -128,10 +128,10 @@ const UNRELATED: Readonly<Record<string, readonly [Moment, RegExp]>> = {
       { ...pcs, ...STOPPED },
       { ...pcs, quorum: partition([1, 3], 3, 3) },
     ],
-    /^Degraded/,
+    /db2\b.* Degraded/,
   ],
   'quorum is lost': [[{ ...pcs, quorum: partition([1]) }, null, null], /quorum are paused/],
-  'a resource fails': [[failed, failed, failed], /^app is not running: app has failed/],
+  'a resource fails': [[failed, failed, failed], /^app has failed\. app is down/],
   'the file of another node is damaged': [
     [{ ...pcs, conf: said(conf.replace('}\n', '')) }, pcs, pcs],
     /on db1 has a syntax error/,

@@ -96,7 +96,7 @@ describe('a stopped service', () => {
     test(`is an error when ${when}`, () => {
       const view = assess(WITHOUT_PACEMAKER, trial(scene));
       assert.deepEqual(errorsOf(view), ['pacemaker-stopped']);
-      assert.match(view.health.headline, /^At risk\. Pacemaker is not running on db3/);
+      assert.match(view.health.headline, /^Pacemaker is not running on db3/);
     });
 
   test('stays an error when it is older than the trial', () => {
@@ -181,7 +181,7 @@ describe('a rollback timer', () => {
     test(`${what} is an error, and explains nothing`, () => {
       const view = assess(WITHOUT_PACEMAKER, trial(scene), assess(HEALTHY, trial()));
       assert.deepEqual(errorsOf(view), ['timer-stopped', 'pacemaker-stopped']);
-      assert.match(view.health.headline, /^At risk\. The rollback timer has stopped on db1, db2 and db3/);
+      assert.match(view.health.headline, /^The rollback timer has stopped on db1, db2 and db3/);
       assert.deepEqual(view.facts.stoppedTrial, { version: 1, nodes: NAMES, decided, canKeep });
       assert.deepEqual([view.trial, view.facts.underWay], [undefined, []]);
       assert.match(whyRefused(view, new Map(), 'plan') ?? '', /Roll it back or keep it first/);

@@ -11,7 +11,7 @@ import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView, withCheckup } from '../../../electron/host/fleet/cluster-view.ts';
 import { emptyClusters } from '../../../electron/host/fleet/clusters.ts';
 import { hostReportOf } from '../../../electron/host/fleet/host-report.ts';
-import { listProblems } from '../../../renderer/health/problems.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { loadRecordings } from '../../broken-states/recording.ts';
 import { inventedCheckup } from '../../e2e/invented-checkup.ts';
 import { inventedReport, withCapabilities } from '../../e2e/invented-clusters.ts';
@@ -31,7 +31,7 @@ const forceEngine = (engine: EngineStatus): EngineStatus => ({
 });
 
 const listActions = (view: ClusterState): string[] =>
-  listProblems(withCapabilities(view), { hosts: [], guests: [] }).flatMap(({ finding: { remedy } }) =>
+  listProblems(withCapabilities(view)).flatMap(({ finding: { remedy } }) =>
     remedy ? `${remedy.text} ${remedy.byHand ?? ''}`.trim() : [],
   );
 

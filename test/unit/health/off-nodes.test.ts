@@ -59,7 +59,7 @@ test('the mark of another cluster or node does not apply', () => {
 
 test('a lost quorum stays an alarm, and names only the node that has failed', () => {
   const { health, members } = see([facts('db1', ringOf([1], 'db1'))]);
-  assert.deepEqual([health.level, health.label, health.isSound], ['read-only', 'No quorum. 1 node down', false]);
+  assert.deepEqual([health.level, health.label, health.isSound], ['read-only', 'No quorum. 1 node offline', false]);
   assert.equal(members[2]?.offMark?.isOff, true);
 });
 

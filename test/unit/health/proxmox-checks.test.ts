@@ -74,10 +74,7 @@ describe('the shared configuration', () => {
   test('fails where pmxcfs has given up, in its own words, and announces the reset', () => {
     const view = see(gaveUp);
     assert.deepEqual(faultsOf(view), ['pmxcfs-gave-up(watchdog-stalled)']);
-    assert.match(
-      view.health.headline,
-      /db3 cannot write to \/etc\/pve, so its watchdog will reset it\. pmxcfs has stopped replicating on db3/,
-    );
+    assert.match(view.health.headline, /^pmxcfs has stopped replicating on db3.* db3 will be reset by its watchdog/);
     const evidence = JSON.stringify(view.findings[0]?.evidence);
     assert.match(evidence, /database or disk is full/);
     assert.doesNotMatch(evidence, /hunter22/);
@@ -120,7 +117,7 @@ describe('the shared configuration', () => {
       units: unit('pve-cluster', 'inactive', 'enabled'),
     };
     const view = assess(read(on('db2', stopped), [], 5000), [], 6000);
-    assert.equal(view.health.reset, 'db2 has no /etc/pve, so its watchdog will reset it.');
+    assert.deepEqual(view.health.reset?.nodes, ['db2']);
     assert.deepEqual(
       view.members.map(({ resetsAtMs }) => resetsAtMs),
       [undefined, 65_000, undefined],
@@ -133,15 +130,15 @@ describe('the shared configuration', () => {
   });
 
   test('announces the reset of a node with HA guests that the app cannot log in to', () => {
-    const resetOf = (ageS: number): string | null => {
+    const resetOf = (ageS: number): string => {
       const offline = members('db2').replace('"id":1,"online":1', '"id":1,"online":0');
       return assess(
         read((name) => ({ 'tree-members': offline.replace('db2', name), 'ha-files': haFiles({ db1: ageS }) })),
         ['db1'],
-      ).health.reset;
+      ).health.headline;
     };
-    assert.match(resetOf(10) ?? '', /^db1 runs HA guests without a working \/etc\/pve/);
-    assert.equal(resetOf(200), null);
+    assert.match(resetOf(10), /db1 will be reset by its watchdog/);
+    assert.doesNotMatch(resetOf(200), /reset/);
   });
 
   test('counts down when pmxcfs keeps hanging, or the LRM of a node with guests does', () => {
@@ -149,7 +146,7 @@ describe('the shared configuration', () => {
     assert.deepEqual(faultsOf(see(hung)).slice(0, 1), ['pmxcfs-hangs(watchdog-stalled tree-hangs)']);
     const waiting = on('db2', { 'tree-hangs': 'yes' });
     assert.equal(see(waiting).health.reset, null, 'a write also waits while a membership forms');
-    assert.match(assess(read(waiting, read(waiting), 12_000)).health.reset ?? '', /^db2 cannot use/);
+    assert.deepEqual(assess(read(waiting, read(waiting), 12_000)).health.reset?.nodes, ['db2']);
     const silent: Scene = () => ({ 'ha-files': haFiles({ db1: 40 }) });
     assert.deepEqual(faultsOf(see(silent)), [], 'the node may just have regained quorum');
     const view = keepSeeing(silent);
@@ -291,7 +288,7 @@ describe('names and SSH', () => {
       on('db1', { ...renamed, 'ha-node': 'watchdog closed\nlrm running' }, { 'ha-files': haFiles({ db1: 200 }) }),
     );
     assert.deepEqual(faultsOf(view), ['host-renamed(lrm-dead guest-down)']);
-    assert.match(view.health.headline, /^vm:100 should be running, but is down\. The host name of the node db1 is new/);
+    assert.match(view.health.headline, /^The host name of the node db1 is new.*\. vm:100 is down\./);
     assert.doesNotMatch(view.health.headline, /pve-ha-lrm|more error/);
     assert.equal(view.findings[0]?.id, 'hostname');
     const later = see(on('db1', { 'host-names': '/etc/hostname new\ndb1 10.243.114.1' }));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Check } from '../../../agent/core/health/checks/answers.ts';
-import { finding, listEffects, type Finding, type Impact } from '../../../agent/core/health/finding.ts';
+import { finding, withFate, listEffects, type Finding, type Impact } from '../../../agent/core/health/finding.ts';
 import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
@@ -51,17 +51,20 @@ test('a node that runs in a partition of its own is cut off, and not offline', (
   assert.deepEqual(listEffects(split), ['db3 is cut off from the other nodes.']);
 });
 
-test('the headline leads with the worst harm, in whatever order the faults were found', () => {
+test('the headline leads with the cause of the worst harm and names the other harms, in whatever order the faults were found', () => {
   const { facts: cluster, health } = assess(HEALTHY);
   const harms = ['data', 'reset', 'service', 'redundancy'] as const;
   const fault = (impact: Impact): Finding => ({
-    ...finding('other', 'error', `This costs ${impact}.`),
+    ...finding('other', 'error', `This costs ${impact}.`, {
+      ...(impact === 'reset' && { resets: ['db2'] }),
+      ...(impact === 'service' && { workloads: withFate(['app'], 'down') }),
+    }),
     check: 'workloads',
     impact,
   });
   for (const order of [harms, harms.toReversed()]) {
     const { headline, isSound } = verdictOf(cluster, health.checks, order.map(fault));
-    assert.deepEqual([headline.match(/(?<=costs )\w+/g), isSound], [harms, false]);
+    assert.deepEqual([headline, isSound], ['This costs data. db2 will be reset by its watchdog. app is down.', false]);
   }
 });
 

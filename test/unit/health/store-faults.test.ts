@@ -1,6 +1,7 @@
 /** A member that cannot store writes counts nowhere: the verdict, the failure tolerance, What if and may-stop all agree on that. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { formatProblems } from '../../../agent/core/health/presenter/plain-text.ts';
 import { storeFinding, type StoreFault } from '../../../agent/core/health/node/store-fault.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { StoreWatch } from '../../../agent/pmxcfs/store-watch.ts';
@@ -72,7 +73,9 @@ for (const [nodes, fault, survives] of [
       const cluster = sceneOf({ nodes, fault, connected });
       assert.equal(cluster.health.survives, survives);
       assert.equal(cluster.health.level, survives === 0 ? 'degraded' : 'notice');
-      assert.match(cluster.health.headline, /pve3 cannot store changes to \/etc\/pve: its .*\. On pve3, free up space/);
+      assert.match(cluster.health.headline, /^pve3 cannot store changes to \/etc\/pve: its /);
+      const advice = [cluster.health.headline, ...formatProblems(cluster).flat()].join(' ');
+      assert.match(advice, /[Ff]ree up space/);
       assert.equal(survivals(cluster, [])[0]?.answer, survives === 0 ? 'no' : 'yes');
       for (const id of [1, 2, 3]) {
         const isSafe = id === 3 || survives > 0;

@@ -109,6 +109,7 @@ test('a report has the allowed files without their secrets, names a silent node,
     nowMs: Date.now(),
     mark: 'm4rk',
     conf: null,
+    assess: async () => null,
     knownFindings: [],
     checkUp: () => Promise.reject(new Error('it broke')),
   });
@@ -165,6 +166,7 @@ test('a report has the commands before an incident without their secrets, and no
     nowMs: Date.now(),
     mark: 'm4rk',
     conf: null,
+    assess: async () => null,
     knownFindings: [],
     checkUp: async () => ({ findings: [] }),
   });

@@ -8,7 +8,7 @@ import { planUrgentFixes } from '../../../agent/core/repair/urgent-plan.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { readRepairFacts } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { listProblems } from '../../../renderer/health/problems.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { withCapabilities } from '../../e2e/invented-clusters.ts';
 import { conf, NAMES, partition, reportOf, STOPPED } from '../adopted/recorded-cluster.ts';
 import { SimulatedCluster } from '../repair/simulated-cluster.ts';
@@ -17,7 +17,7 @@ import { haFiles, manager, on, read, see, unit, type Answers, type Scene } from 
 const HUNG = { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } } as const;
 
 const listCauses = (view: ClusterState): Finding[] =>
-  listProblems(withCapabilities(view), { hosts: [], guests: [] }).map(({ finding }) => finding);
+  listProblems(withCapabilities(view)).map(({ finding }) => finding);
 
 /** The commands of the first problem on the page, if that is urgent. */
 function listUrgent(view: ClusterState): string[] {

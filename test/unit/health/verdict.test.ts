@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
+import { describeAlarm } from '../../../agent/core/health/presenter/alarm.ts';
 import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
 import { readMonitor } from '../../../agent/core/pacemaker/monitor.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
@@ -11,7 +12,6 @@ import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
 import { resourceWords } from '../../../renderer/ha/ha-words.ts';
 import { withoutSilentNodes } from '../../../renderer/words/cluster-words.ts';
-import { describeReset } from '../../../renderer/health/alarm-sentence.ts';
 import { examined, inventedCheckup } from '../../e2e/invented-checkup.ts';
 import {
   inventedReport,
@@ -64,7 +64,10 @@ test('an error of the check-up reaches the sidebar, the strip, HA, "Survives los
     text: 'HA is not ready. Pacemaker cannot fence pve3.',
   });
   const down = having(invented({ off: [3] }), UNFENCED).health;
-  assert.equal(down.headline, 'Degraded: one more failure makes the cluster read-only. Pacemaker cannot fence pve3.');
+  assert.equal(
+    down.headline,
+    'Pacemaker cannot fence pve3. pve3 is offline. Degraded: one more failure makes the cluster read-only.',
+  );
 });
 
 test('a warning is counted in the sidebar and makes no strip, and a note changes nothing', () => {
@@ -76,7 +79,7 @@ test('a warning is counted in the sidebar and makes no strip, and a note changes
 test('a dead node that the ring has yet to drop is no link that is down, and its guests are not running', () => {
   const [one, two] = [1, 2].map((self) => missing(inventedReport({ name: 'prod', nodes: 3 }, self), 3));
   const cluster = viewOf([one ?? null, two ?? null, null]);
-  assert.equal(cluster.health.headline, 'Degraded. No link works between pve3 and 2 other nodes.');
+  assert.equal(cluster.health.headline, 'No link works between pve3 and 2 other nodes.');
   const guests = [inventedGuest(101), inventedGuest(103, { node: 'pve3' })];
   const shown = withoutSilentNodes(guests, cluster, (hostId) => hostId !== 'host3');
   assert.deepEqual(
@@ -114,10 +117,10 @@ test('a node that loses quorum beside an armed watchdog has a countdown, and one
       ...(apart.includes(self) && { watchdog }),
     }));
   const lost = viewOf(reports([3]), viewOf(reports([])), 1_000);
-  assert.match(lost.health.headline, /^pve3 has no quorum, so its watchdog will reset it\. Degraded: /);
+  assert.equal(lost.health.headline, 'pve3 is cut off. pve3 will be reset by its watchdog.');
   const later = viewOf(reports([3]), lost, 19_000);
-  assert.equal(describeReset(later, [], 19_000), 'pve3 will be reset by its watchdog in about 42 s');
-  assert.equal(describeReset(viewOf(reports([]), later, 20_000), [], 20_000), null);
+  assert.match(describeAlarm(later.health.alarm, 19_000), /pve3 will be reset by its watchdog in about 42 s\.$/);
+  assert.equal(viewOf(reports([]), later, 20_000).health.reset, null);
   const reset = viewOf([...reports([3]).slice(0, 2), null], later, 65_000);
   const booted = viewOf(reports([3]), reset, 120_000);
   assert.deepEqual(

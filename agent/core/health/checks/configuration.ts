@@ -99,6 +99,7 @@ const checkWatchdogs = (facts: Facts): Finding[] =>
     if (stall === null) return [];
     return reportFault(WATCHDOG_STALLED, {
       message: `${name} ${stall.reason}, so its watchdog will reset it.`,
+      cause: `${name} ${stall.reason}.`,
       nodes: [name],
       resets: [name],
       evidence: [{ node: name, text: '/run/watchdog-mux.active exists.' }],
@@ -119,6 +120,7 @@ function checkUnseenWatchdogs(facts: Facts): Finding[] {
     if (ageOf(source.observation, ha.lrms[name]?.timestamp ?? 0) > LONG_SILENT_S) return [];
     return reportFault(WATCHDOG_STALLED, {
       message: `${name} runs HA guests without a working /etc/pve, so its watchdog will reset it within a minute.`,
+      cause: `${name} runs HA guests without a working /etc/pve.`,
       nodes: [name],
       resets: [name],
       evidence: [{ node: source.name, text: `ha-manager: service ${guest.sid} (${name}, started)` }],

@@ -22,7 +22,11 @@ const reportDoubleStarts: Probe = (facts) =>
     return reportFault(RUNNING_TWICE, {
       message: places.length === 1 ? `${describe(all)} twice: on ${listed(nodes)}.` : `${describe(all)} twice.`,
       ...(places.length > 1 && { detail: where }),
-      workloads: all.map((start) => ({ id: start.id, fate: 'twice', nodes: start.nodes })),
+      workloads: all.map((start) => ({
+        id: start.id,
+        fate: isPromotion ? 'promoted-twice' : 'twice',
+        nodes: start.nodes,
+      })),
       subjects: all.map(({ id }) => id),
       evidence: nodes.map((node) => ({
         node,

@@ -2,8 +2,9 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
-import { withoutFullStop } from '../../typography.ts';
+import { toSentence, withoutFullStop } from '../../typography.ts';
 import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
+import { NODE_STATES } from '../cluster/node-state.ts';
 import { countTolerated } from '../cluster/node-loss.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
@@ -20,15 +21,20 @@ export const isWorse = (level: Level, than: Level): boolean => LEVELS.indexOf(le
 
 export interface Membership {
   readonly level: Level;
-  /** A few words: `Healthy`, `1 of 5 nodes down`, `At risk`. */
+  /** A few words: `Healthy`, `1 of 5 nodes offline`, `At risk`. */
   readonly label: string;
   /** One line without a time: `Degraded: one more failure makes the cluster read-only.` */
   readonly headline: string;
+  /** The consequence alone, as a sentence, for an alarm that has named the fault. Missing when nothing can be promised. */
+  readonly outlook?: string;
   /** How many more members may fail, one after the other in the worst order, until the quorum is lost. */
   readonly survives: number;
-  /** The fault without its consequences, as a clause; missing when the headline is more urgent than any finding. */
+  /** The fault without its consequences, as a clause; missing when only the votes tell of it. */
   readonly fault?: string;
 }
+
+/** Their words would suggest that the host is off, or have no plural. */
+const isHostUp = ({ status: { state } }: NodeFacts): boolean => state === 'stopped' || state === 'stray';
 
 export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
   const { hasFiles, nodes, reporter } = cluster;
@@ -36,7 +42,11 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
     return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
   const absent = nodes.filter(({ isOff, state }) => state === 'absent' && isOff !== true);
   const failed = absent.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
-  const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
+  const out = nodes.filter(({ status }) => NODE_STATES[status.state].isFailure);
+  const [phrase = 'out', ...otherPhrases] = new Set(out.map(({ status }) => NODE_STATES[status.state].phrase));
+  const areOut = otherPhrases.length === 0 && !out.some(isHostUp) ? phrase : 'out';
+  const withOut = (word: string): string =>
+    out.length === 0 ? word : `${word}. ${counted(out.length, 'node')} ${areOut}`;
   const why = whyHalted(cluster);
   // A new cluster has no quorum until its engine runs, and neither has a single node until the second one has joined.
   const impaired = nodes.filter(
@@ -52,8 +62,13 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
     };
   }
   if (why !== null) {
-    const headline = `${hasFiles ? 'Read-only' : 'Services that need quorum are paused'}${why}.`;
-    return { level: 'read-only', label: withDown(hasFiles ? 'Read-only' : 'No quorum'), survives: 0, headline };
+    const halt = hasFiles ? 'Read-only' : 'Services that need quorum are paused';
+    const headline = `${halt}${why}.`;
+    // The findings say that the engine is down or counts no votes.
+    const isExplained =
+      reporter.engine === 'down' || (reporter.engine === 'operational' && cluster.quorum.quorum === 0);
+    const outlook = isExplained ? `${hasFiles ? 'The cluster is read-only' : halt}.` : headline;
+    return { level: 'read-only', label: withOut(hasFiles ? 'Read-only' : 'No quorum'), survives: 0, headline, outlook };
   }
 
   const cut = cutWords(cluster);
@@ -65,7 +80,13 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
       nodes.some(({ isChanging, nodeId }) => isChanging && pair.includes(nodeId));
     if (survives > 0 || (failed === 0 && cluster.apart.every(isJoining)))
       return { level: 'notice', label: cut.words, fault: cut.words, survives, headline: `${cut.words}.` };
-    return { level: 'degraded', label: withDown('Degraded'), survives, headline: `Degraded. ${cut.words}.` };
+    return {
+      level: 'degraded',
+      label: withOut('Degraded'),
+      fault: cut.words,
+      survives,
+      headline: `Degraded. ${cut.words}.`,
+    };
   }
   const stores = listStoreFaults(nodes);
   const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
@@ -76,12 +97,13 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   if ((failed > 0 || isUnplanned || lacking !== null) && survives === 0)
     return {
       level: 'degraded',
-      label: withDown('Degraded'),
+      label: withOut('Degraded'),
       survives,
       headline: `Degraded: one more failure ${halts}.${causes}`,
+      outlook: `Degraded: one more failure ${halts}.`,
     };
   const fault =
-    failed > 0 ? `${counted(failed, 'node')} down` : (lacking ?? faultWords(cluster, absent, losesMessages));
+    failed > 0 ? `${counted(failed, 'node')} ${areOut}` : (lacking ?? faultWords(cluster, absent, losesMessages));
   if (fault === null) {
     const off = nodes.filter(({ isOff }) => isOff).length;
     const online =
@@ -96,8 +118,15 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
   const outlook =
     survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
-  const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;
-  return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.${causes}` };
+  const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} ${areOut}` : fault;
+  return {
+    level: 'notice',
+    label,
+    fault,
+    survives,
+    headline: `${fault}: ${outlook}.${causes}`,
+    outlook: toSentence(outlook),
+  };
 }
 
 /** `lost`: members that count as failed already. */
@@ -134,7 +163,6 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (absent.length > 0) return `${counted(absent.length, 'node')} in ${nameStandby(cluster)}`;
-  // If only one node is affected, repeat the text of its finding exactly. verdict.ts can then remove the duplicate from the headline.
   const [broken, ...more] = nodes.filter(({ fault }) => fault === 'files');
   if (broken !== undefined)
     return `/etc/pve is not working on ${more.length === 0 ? broken.name : counted(more.length + 1, 'node')}`;

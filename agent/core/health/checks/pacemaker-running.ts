@@ -195,6 +195,7 @@ function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Ou
     message: clause === null ? `${summary} on any online node.` : `${summary}: ${clause}.`,
     summary,
     subjects,
+    resource: root.id,
     workloads,
   });
   if (dependents.length === 0) return [found];

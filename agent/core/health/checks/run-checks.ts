@@ -84,7 +84,7 @@ function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] 
   const [outage] = worstFirst(expected.filter((found) => causesOf(found).includes('restart')));
   if (outage === undefined) return rest;
   const title = facts.changes.find((change) => change.title !== null)?.title ?? null;
-  const message = `A change is in progress${title === null ? '' : ` (${title})`}: ${outage.message}`;
+  const message = `A change is in progress${title === null ? '' : ` (${title})`}: ${outage.lead}`;
   return [...rest, reportFault(CHANGING, { message, summary: 'Changing' })];
 }
 

@@ -34,6 +34,7 @@ import { decidePorts } from './port-state.ts';
 import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
+import { listRunningOutside } from './workloads.ts';
 
 export interface ClusterOperation {
   /** The title of the operation by which the app is changing the cluster. */
@@ -90,8 +91,13 @@ export function assessCluster<Host extends ObservedHost>(
   // A node that was removed, and is off, says what it said last.
   const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
   const contest = findContest(partitions, nodes);
+  const runningOutside = listRunningOutside({ nodes, partitions });
   const facts: Facts = {
-    cluster: { ...clusterFacts(scene, nodes), ...(contest !== null && { contest }) },
+    cluster: {
+      ...clusterFacts(scene, nodes),
+      ...(contest !== null && { contest }),
+      ...(runningOutside.length > 0 && { runningOutside }),
+    },
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
     nodes,
     partitions,
@@ -106,7 +112,10 @@ export function assessCluster<Host extends ObservedHost>(
     shownBefore,
   };
   const { allFindings, checks, findings } = runChecks(facts);
-  const verdict = verdictOf(facts.cluster, checks, findings);
+  const verdict = verdictOf(facts.cluster, checks, [
+    ...findings,
+    ...allFindings.filter(({ isFromNode }) => isFromNode),
+  ]);
   return { primary, reporters, partitions, nodes, facts, findings, allFindings, verdict };
 }
 
@@ -167,6 +176,7 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
     hasFiles: reporters.some(({ observation }) => hasAgent(observation) || isProxmox(observation)),
     ...(reporters.some(({ observation }) => isProxmox(observation)) && { hasMaintenanceMode: true }),
     apart: pairsApart(detours, members, linksDown),
+    links: [...new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link)))],
     linksDown,
     witnessAway: isQDeviceAway(quorum),
     // A cluster has one change at a time. The nodes may be at different stages of it.
@@ -218,6 +228,7 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     ...((part === 'files' || part === 'machine') && { fault: part }),
     ...(storeFault !== undefined && { storeFault }),
     ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
+    ...(entry?.isWatchdogExpiring === true && host?.isLive === true && { mayBeReset: true }),
     ...(killedAtStop !== null && { killedAtStop }),
     freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
     guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),

@@ -37,6 +37,8 @@ export interface NodeFacts {
   readonly storeFault?: StoreFault;
   /** The time at which its watchdog resets it, because it has lost quorum. Milliseconds since 1970. */
   readonly resetsAtMs?: number;
+  /** It has no quorum and an armed watchdog, but the app has not seen it lose quorum. */
+  readonly mayBeReset?: true;
   /** Bytes; null when unknown. */
   readonly freeMemory?: number | null;
   /** The number of its guests; null when unknown. */
@@ -65,6 +67,10 @@ export interface ClusterFacts {
   readonly hasMaintenanceMode?: true;
   /** Pairs of members that reach each other only through a third one. */
   readonly apart: readonly (readonly [number, number])[];
+  /** The numbers of all links. */
+  readonly links?: readonly number[];
+  /** The workloads that run only on nodes which have left the cluster. */
+  readonly runningOutside?: readonly { readonly id: string; readonly nodes: readonly string[] }[];
   /** The links between members that are down. */
   readonly linksDown: readonly BrokenLink[];
   /** The facts come from a report or from pasted status output, and most are unknown. */

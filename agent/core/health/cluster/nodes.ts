@@ -26,6 +26,8 @@ export interface HostEntry {
   readonly isChanging?: boolean;
   /** A rolling update has put it into standby, and does not expect it to be away now. */
   readonly mustStay?: boolean;
+  /** It has no quorum, and its watchdog is armed. */
+  readonly isWatchdogExpiring?: boolean;
   /** The time at which its watchdog resets it. */
   readonly resetsAtMs?: number | undefined;
 }

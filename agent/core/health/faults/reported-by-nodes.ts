@@ -164,7 +164,11 @@ export const ownFindings = ({ findings, name }: Pick<HostFacts, 'findings' | 'na
     const known = findEntry(found.id) ?? findEntry('trouble');
     if (known === undefined) return [];
     const remedy = localFix === undefined ? found.remedy : toRemedy(localFix, name);
-    const sentences = lead !== null && { lead, detail: found.message, message: `${lead} ${found.message}` };
+    // A node does not name itself in its own sentences.
+    const sentences =
+      lead === null
+        ? { cause: `${name}: ${found.lead}` }
+        : { lead, detail: found.message, message: `${lead} ${found.message}` };
     return annotate(
       { ...found, ...sentences, nodes: [name], remedy, isFromNode: true },
       { ...known, check: check ?? known.check },

@@ -133,7 +133,7 @@ done`);
       await first.succeeded(await first.apply(await first.plan(withToken(4200)), 300_000));
       await hosts.runOnAll(script);
       await until('the alarm', 60_000, () => second.cluster.facts.stoppedTrial?.nodes.length === 3);
-      assert.match(second.cluster.health.headline, /^At risk\. The rollback timer has stopped on hp1, hp2 and hp3/);
+      assert.match(second.cluster.health.headline, /^The rollback timer has stopped on hp1, hp2 and hp3/);
       await assert.rejects(second.plan(withToken(4300)), /Roll it back or keep it first/);
     };
 

@@ -1,11 +1,11 @@
 /** The six checks as the rows of their panel. Pure. */
-import { counted } from '../../agent/core/counted.ts';
-import type { Check } from '../../agent/core/health/checks/answers.ts';
-import { CHECK_TITLES, type CheckId } from '../../agent/core/health/finding.ts';
-import type { ClusterView, GuestView } from '../../electron/host/api.ts';
-import { findGuest, nameGuests, nameOf } from '../words/guest-facts.ts';
-import { listNames } from '../words/health-words.ts';
+import { counted } from '../../counted.ts';
+import type { Check } from '../checks/answers.ts';
+import { CHECK_TITLES, type CheckId } from '../finding.ts';
+import type { Verdict } from '../verdict.ts';
+import { listNames, nameGuests } from './names.ts';
 import type { Problem } from './problems.ts';
+import type { ShownCluster } from './shown.ts';
 
 const QUESTIONS: Readonly<Record<CheckId, string>> = {
   quorum: 'Does one partition have quorum, with all nodes and links?',
@@ -30,27 +30,27 @@ interface CheckRow {
   readonly answers: readonly string[];
 }
 
-function rate({ answer, id, results }: Check, problems: readonly Problem[], cluster: ClusterView) {
-  const { capabilities, health, members } = cluster;
+function rate({ answer, id, results }: Check, problems: readonly Problem[], cluster: ShownCluster) {
+  const { capabilities, facts, health } = cluster;
   const faults = problems.filter(({ tone }) => tone !== 'quiet');
   const notes = problems.length === 0 ? '' : counted(problems.length, 'note');
   if (health.level === 'unreachable') return ['unknown', 'Unknown'] as const;
   if (faults.some(({ tone }) => tone === 'bad')) return ['error', 'Failed'] as const;
-  if (faults.some(({ isFailure }) => isFailure)) return ['warning', 'Impaired'] as const;
+  if (answer === 'no' || faults.some(({ isFailure }) => isFailure)) return ['warning', 'Impaired'] as const;
   if (faults.some(({ finding }) => finding.impact === 'off')) return ['warning', 'Off'] as const;
   if (faults.some(({ finding }) => finding.impact !== 'unknown'))
     return ['warning', counted(faults.length, 'warning')] as const;
   // Without quorum the tools cannot list the workloads, so no results do not mean that there are none.
-  const isEmpty = results.length === 0 && !(id === 'workloads' && members.some(({ guests }) => guests));
+  const isEmpty = results.length === 0 && !(id === 'workloads' && facts.nodes.some(({ guests }) => guests));
   if (isEmpty && faults.length === 0 && hasAllFacts(health)) return ['off', notes || 'Not used'] as const;
   // A simulated machine has no units, SSH logins or processes to read, and "Unknown" would suggest a fault.
-  if (answer === 'unknown' && faults.length === 0 && health.isSound && !capabilities.realMachines)
+  if (answer === 'unknown' && faults.length === 0 && health.isSound && capabilities?.realMachines === false)
     return ['off', notes || 'Not simulated'] as const;
   if (answer === 'unknown' || faults.length > 0) return ['unknown', 'Unknown'] as const;
   return answer === 'off' ? (['off', notes || 'Off'] as const) : (['passed', notes] as const);
 }
 
-const hasAllFacts = ({ checks, level }: ClusterView['health']): boolean =>
+const hasAllFacts = ({ checks, level }: Verdict): boolean =>
   level !== 'read-only' && checks.every(({ results }) => results.every(({ finding }) => finding?.impact !== 'unknown'));
 
 const ANSWER_WORDS = { yes: 'Yes', no: 'No', unknown: 'Unknown', off: 'Off' };
@@ -64,25 +64,27 @@ function listAnswers({ results }: Check): string[] {
   });
 }
 
-function describeTolerance({ health, members }: ClusterView): string | null {
-  if (!health.isSound || members.length < 2) return null;
+function describeTolerance({ facts, health }: ShownCluster): string | null {
+  if (!health.isSound || facts.nodes.length < 2) return null;
   const failures = health.survives === 0 ? 'no node failure' : counted(health.survives, 'node failure');
   return `Quorum tolerates ${failures}.`;
 }
 
 /** The checks know only the guests that HA manages or that a node reports. */
-function listUnseenGuests({ members, workloads = [] }: ClusterView, guests: readonly GuestView[]): string[] {
-  return guests
-    .filter(({ isTemplate, state }) => state === 'unknown' && !isTemplate)
-    .filter((guest) => !members.some(({ name, offMark }) => name === guest.node && offMark?.isOff))
-    .filter((guest) => !workloads.some(({ id }) => findGuest([guest], id) !== undefined))
-    .map(nameOf);
+function listUnseenGuests({ facts, guests = [], workloads = [] }: ShownCluster): string[] {
+  const placed = new Set(workloads.map(({ id }) => id));
+  const off = facts.nodes.flatMap(({ isOff, name }) => (isOff ? name : []));
+  return guests.flatMap(({ id, name, node, state }) =>
+    state === 'unknown' && !off.includes(node) && !placed.has(id) ? (name ?? id) : [],
+  );
 }
 
-function explainUnknown({ results }: Check, cluster: ClusterView): string | null {
+function explainUnknown({ results }: Check, cluster: ShownCluster): string | null {
   const unknown = results.filter(({ answer }) => answer === 'unknown');
   const subjects = [...new Set(unknown.flatMap((result) => result.subjects))];
-  const out = cluster.members.flatMap(({ name, state }) => (state === 'absent' && subjects.includes(name) ? name : []));
+  const out = cluster.facts.nodes.flatMap(({ name, state }) =>
+    state === 'absent' && subjects.includes(name) ? name : [],
+  );
   if (cluster.health.level === 'unreachable') return null;
   if (out.length > 0) return `Cannot be checked without ${listNames(out)}.`;
   if (subjects.length > 0) return `Not verified for ${listNames(subjects)}.`;
@@ -90,14 +92,9 @@ function explainUnknown({ results }: Check, cluster: ClusterView): string | null
 }
 
 /** `open`: the check whose problems are shown in full. A problem that fails several checks is told only once. */
-export function listCheckRows(
-  cluster: ClusterView,
-  all: readonly Problem[],
-  open: CheckId | null,
-  guests: readonly GuestView[] = [],
-): CheckRow[] {
+export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], open: CheckId | null): CheckRow[] {
   const isUnreachable = cluster.health.level === 'unreachable';
-  const unseen = listUnseenGuests(cluster, guests);
+  const unseen = listUnseenGuests(cluster);
   const rows = cluster.health.checks.map((check): CheckRow => {
     const { id } = check;
     const title = CHECK_TITLES[id];
@@ -119,7 +116,7 @@ export function listCheckRows(
         : faults[0] !== undefined
           ? `Same cause as in ${CHECK_TITLES[homeOf(faults[0])]}.`
           : state === 'unknown'
-            ? doubt && nameGuests(doubt, guests)
+            ? doubt && nameGuests(doubt, cluster.guests ?? [])
             : id === 'quorum'
               ? describeTolerance(cluster)
               : null;

@@ -5,15 +5,15 @@ import { test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { listFindings } from '../../../agent/core/health/checks/answers.ts';
 import { rateMembership } from '../../../agent/core/health/checks/membership.ts';
+import { describeAlarm } from '../../../agent/core/health/presenter/alarm.ts';
+import { listCheckRows } from '../../../agent/core/health/presenter/check-rows.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
+import { findWorkloadFaults } from '../../../agent/core/health/presenter/workload-faults.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { listNodeStates } from '../../../renderer/configuration/picture/diagram-state.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
 import { findLiveParts } from '../../../renderer/configuration/picture/live-nodes.ts';
-import { describeAlarm } from '../../../renderer/health/alarm-sentence.ts';
-import { listCheckRows } from '../../../renderer/health/check-rows.ts';
-import { omitAlarmWords } from '../../../renderer/health/harm-headline.ts';
-import { listProblems } from '../../../renderer/health/problems.ts';
-import { findWorkloadFaults } from '../../../renderer/health/workload-faults.ts';
+import { withGuests } from '../../../renderer/health/with-guests.ts';
 import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
 import type { NodeState } from '../../../renderer/diagram/parts.ts';
 import { listLiveNodes } from '../../../renderer/topology/live-parts.ts';
@@ -23,7 +23,6 @@ import { findBrokenView, findHealthyView, listBrokenViews } from '../../broken-s
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 
-const NOTHING = { hosts: [], guests: [] };
 const listTroubled = (): ClusterView[] =>
   [...listBrokenViews('pcs'), ...listBrokenViews('proxmox')].filter(({ health }) => !health.isSound);
 const invent = (fault: Partial<InventedCluster>): ClusterView =>
@@ -37,12 +36,12 @@ const drawLive = (cluster: ClusterView): NodeState[] =>
     null,
   );
 
-test('every recorded fault has an alarm of one sentence, and a cause with an effect', () => {
+test('every recorded fault has a short alarm, and a cause with an effect', () => {
   assert.ok(listTroubled().length > 80);
   for (const cluster of listTroubled()) {
-    const alarm = describeAlarm(cluster, NOTHING, Date.now());
-    assert.match(alarm, /^(?!.*(\. |more error|undefined)).{15,240}\.$/);
-    const problems = listProblems(cluster, NOTHING);
+    const alarm = cluster.health.headline;
+    assert.match(alarm, /^(?!.*undefined).{15,300}\.$/);
+    const problems = listProblems(cluster);
     assert.ok(problems.length > 0, alarm);
     for (const { cause, effects, isFailure } of problems) assert.ok(!isFailure || effects.length > 0, cause);
   }
@@ -50,7 +49,7 @@ test('every recorded fault has an alarm of one sentence, and a cause with an eff
 
 test('each failed check shows as failed, and each finding belongs to exactly one problem', () => {
   for (const cluster of listTroubled()) {
-    const problems = listProblems(cluster, NOTHING);
+    const problems = listProblems(cluster);
     for (const { message } of listFindings(cluster.health.checks, 'no')) {
       const owners = problems.filter(({ findings }) => findings.some((found) => found.message === message));
       assert.equal(owners.length, 1, message);
@@ -61,22 +60,9 @@ test('each failed check shows as failed, and each finding belongs to exactly one
   }
 });
 
-test('beside the panel, the alarm has no sentence of a cause or an effect', () => {
-  for (const cluster of [...listTroubled(), invent({ brokenLink: [2] }), invent({ withoutFiles: [2] })]) {
-    const problems = listProblems(cluster, NOTHING);
-    const alarm = describeAlarm(cluster, NOTHING, Date.now(), problems, true);
-    const sentences = problems.flatMap(({ cause, effects }) => [
-      ...omitAlarmWords(cause, alarm).split('. '),
-      ...effects,
-    ]);
-    const repeated = sentences.filter((told) => alarm.toLowerCase().includes(told.toLowerCase().replace(/\.$/, '')));
-    assert.deepEqual(repeated, [], alarm);
-  }
-});
-
 test('an effect names the workloads, or the tolerance that is lost', () => {
   const describe = (cluster: ClusterView, ...guests: ReturnType<typeof inventedGuest>[]): string | undefined =>
-    listProblems(cluster, { hosts: [], guests })[0]?.effects.join(' ');
+    listProblems(withGuests(cluster, guests))[0]?.effects.join(' ');
   const web = inventedGuest(100, { name: 'web', node: 'pve2', state: 'running' });
   assert.equal(describe(invent({ brokenLink: [2] }), web), 'If link 0 fails too, pve2 is cut off, with web (vm:100).');
   assert.match(describe(invent({ withoutFiles: [2] }), web) ?? '', /on pve2, .* migration of web \(vm:100\)\.$/);
@@ -93,25 +79,27 @@ test('an effect names the workloads, or the tolerance that is lost', () => {
 test('the action for a stopped Corosync unmasks it where that is needed', () => {
   const { findings } = findBrokenView('pcs', 'masked');
   const { remedy } = findings.find(({ fault }) => fault === 'stopped') ?? assert.fail();
-  assert.match(remedy?.text ?? '', /"systemctl unmask (--runtime )?corosync".*then run "systemctl start corosync/);
+  assert.match(remedy?.byHand ?? '', /"systemctl unmask (--runtime )?corosync".*then run "systemctl start corosync/);
 });
 
 test('resources that an unfenced node still runs are not called down', () => {
-  const briefs = listTroubled().flatMap((cluster) => listProblems(cluster, NOTHING).map(({ brief }) => brief));
-  assert.ok(briefs.includes('address and app are still running on hp2, outside the cluster.'));
+  const alarms = listTroubled().map(({ health }) => health.headline);
+  assert.ok(alarms.some((alarm) => alarm.includes('address and app are still running on hp2, outside the cluster.')));
 });
 
 test('a node whose Corosync has stopped is not called down, and an unknown check gives its reason', () => {
   const cluster = findBrokenView('pcs', 'masked');
-  assert.match(describeAlarm(cluster, NOTHING, 0), /hp1 is out of the cluster/);
+  assert.match(cluster.health.headline, /^Corosync is not running on hp1\. Degraded/);
   assert.equal(nodeFacts(cluster, [], () => null)[0]?.label, 'Engine down');
-  const [, configuration] = listCheckRows(cluster, listProblems(cluster, NOTHING), null);
+  const [, configuration] = listCheckRows(cluster, listProblems(cluster), null);
   assert.equal(configuration?.summary, 'Cannot be checked without hp1.');
 });
 
 test('the workloads do not pass while the state of a guest is unknown', () => {
   const guests = [inventedGuest(900, { name: 'lab', node: 'hp1', state: 'unknown' })];
-  const row = listCheckRows(findHealthyView('proxmox'), [], null, guests).find(({ id }) => id === 'workloads');
+  const row = listCheckRows(withGuests(findHealthyView('proxmox'), guests), [], null).find(
+    ({ id }) => id === 'workloads',
+  );
   assert.deepEqual([row?.state, row?.summary], ['unknown', 'Not verified for lab.']);
 });
 
@@ -136,14 +124,14 @@ test('a drained node of Proxmox VE is in maintenance mode, and any other is in s
 });
 
 test('the alarm names the worst harm and the nodes', () => {
-  const alarms = [{ off: [2] }, { apart: [3] }, { off: [2, 3] }, { nodes: 5, off: [2] }].map((fault) =>
-    describeAlarm(invent(fault), NOTHING, 0),
+  const alarms = [{ off: [2] }, { apart: [3] }, { apart: [2, 3], nodes: 4 }, { nodes: 5, off: [2] }].map(
+    (fault) => invent(fault).health.headline,
   );
   assert.deepEqual(alarms, [
-    'Degraded: pve2 is down, and one more failure makes the cluster read-only.',
-    'Degraded: pve3 is cut off, and one more failure makes the cluster read-only.',
-    'Read-only until one more node returns: pve2 and pve3 are down.',
-    'pve2 is down; the cluster can tolerate one more failure.',
+    'pve2 is offline. Degraded: one more failure makes the cluster read-only.',
+    'pve3 is cut off. Degraded: one more failure makes the cluster read-only.',
+    'pve2 and pve3 are cut off. Read-only until one more node returns.',
+    'pve2 is offline. The cluster can tolerate one more failure.',
   ]);
 });
 
@@ -151,14 +139,14 @@ test('a guest that runs twice has its name in the alarm, and an alarm on both no
   const cluster = findBrokenView('proxmox', 'running-twice');
   const guests = [inventedGuest(103, { name: 'shop', node: 'hp1', isInHa: true })];
   assert.equal(
-    describeAlarm(cluster, { hosts: [], guests }, 0),
-    'shop (vm:103) is running twice, which can corrupt data.',
+    describeAlarm(cluster.health.alarm, 0, withGuests(cluster, guests).guests).split('. ')[0],
+    'shop (vm:103) is running twice: on hp1 and hp3',
   );
   assert.deepEqual(
     drawLive(cluster).map(({ alarm }) => alarm?.text),
     ['Double start', undefined, 'Double start'],
   );
-  const faults = findWorkloadFaults(cluster, guests);
+  const faults = findWorkloadFaults(cluster);
   for (const node of ['hp1', 'hp3']) {
     const chips = listChips(node, { resources: [], failures: [] }, guests, faults);
     assert.deepEqual(
@@ -170,9 +158,9 @@ test('a guest that runs twice has its name in the alarm, and an alarm on both no
 
 test('services that wait for fencing are down, and their node is no service', () => {
   const cluster = listBrokenViews('pcs').find(({ health }) =>
-    health.headline.startsWith('address and app are down until'),
+    health.headline.includes('address and app are down until'),
   );
-  assert.deepEqual(findWorkloadFaults(cluster ?? assert.fail(), []).down, ['address', 'app']);
+  assert.deepEqual(findWorkloadFaults(cluster ?? assert.fail()).down, ['address', 'app']);
 });
 
 test('the editor draws each node as Topology does', () => {

@@ -1,0 +1,58 @@
+/** Joins the findings of all sources into one list of causes, each with its effects, and the most harmful first. Pure. */
+import { CHECK_IDS, findingKey, HARMS, SEVERITIES, withEffects, type Finding } from './finding.ts';
+
+const IMPACTS = [...HARMS, 'unknown', 'off', 'advice'];
+
+/** Lower is worse. While the state of the cluster is unknown, a service may be down. */
+const rankOf = ({ id, impact = 'advice', severity }: Finding): number =>
+  (severity === 'info' ? 100 : 0) +
+  IMPACTS.indexOf(id === 'state-unknown' ? 'service' : impact) * SEVERITIES.length +
+  SEVERITIES.indexOf(severity);
+
+/** A cause and its effects, the most harmful first. */
+export const listByHarm = (cause: Finding): Finding[] => withEffects(cause).sort((a, b) => rankOf(a) - rankOf(b));
+
+/** A node in standby is absent too, but that is only a note. */
+export const isAbsence = ({ fault, severity }: Finding): boolean => fault === 'node-absent' && severity !== 'info';
+
+const identify = (found: Finding): string => `${findingKey(found)} ${found.message}`;
+
+/** The checks, the nodes and a health check may each have the same finding, by itself or below its cause. */
+function listUnexplained(findings: readonly Finding[]): Finding[] {
+  const seen = new Set(findings.flatMap((found) => withEffects(found).slice(1)).map(identify));
+  return findings.filter((found) => !seen.has(identify(found)) && seen.add(identify(found)));
+}
+
+/**
+ * A lost quorum and the reset that follows are effects of the nodes that are out. Where nothing explains their absence, they are one
+ * cause. Its advice is that of the most urgent effect.
+ */
+function joinAbsences(causes: readonly Finding[]): readonly Finding[] {
+  const following = ['reset-coming', 'no-quorum'].flatMap((id) => causes.filter(({ fault }) => fault === id));
+  const absences = causes.filter(isAbsence);
+  const [first = causes.find((found) => withEffects(found).some(isAbsence))] = absences;
+  const [urgent] = following;
+  if (first === undefined || urgent === undefined) return causes;
+  const joined: Finding = {
+    ...first,
+    effects: [...(first.effects ?? []), ...absences.slice(1), ...following],
+    ...(isAbsence(first) && { remedy: urgent.remedy, ...(urgent.fix && { fix: urgent.fix }) }),
+  };
+  return causes.flatMap((found) =>
+    found === first ? joined : absences.includes(found) || following.includes(found) ? [] : found,
+  );
+}
+
+/** A fix that runs against a clock comes first, and then the most harmful cause. */
+export function listCauses(findings: readonly Finding[]): Finding[] {
+  // The top of every page names the nodes that are not connected.
+  const causes = joinAbsences(listUnexplained(findings.filter(({ id }) => id !== 'unseen')));
+  return causes
+    .map((cause) => {
+      const [worst = cause] = listByHarm(cause);
+      const urgency = Number(cause.remedy?.averts !== undefined);
+      return { cause, urgency, rank: rankOf(worst), place: CHECK_IDS.indexOf(worst.check ?? 'quorum') };
+    })
+    .sort((a, b) => b.urgency - a.urgency || a.rank - b.rank || a.place - b.place)
+    .map(({ cause }) => cause);
+}

@@ -1,0 +1,70 @@
+/** The level of a cluster, and its label in the sidebar. Pure. */
+import { counted } from '../../counted.ts';
+import { isWorse, type Level, type Membership } from '../checks/membership.ts';
+import type { CheckId, Finding } from '../finding.ts';
+
+const LABELS: Readonly<Record<CheckId, string>> = {
+  quorum: 'Membership problem',
+  configuration: 'Configuration problem',
+  workloads: 'Service down',
+  recovery: 'HA is impaired',
+  management: 'Nodes cannot manage each other',
+  reboot: 'Not safe to reboot',
+};
+
+interface Rated {
+  readonly membership: Membership;
+  /** The errors and warnings that keep a check from passing. */
+  readonly answered: readonly Finding[];
+  /** Those of them that the state of the nodes does not explain, the most harmful first. */
+  readonly faults: readonly Finding[];
+  /** The number of warnings with which the checks still pass. */
+  readonly warnings: number;
+  /** The number of workloads that are down. */
+  readonly down: number;
+  readonly willReset: boolean;
+}
+
+interface Status {
+  readonly level: Level;
+  readonly label: string;
+  /** No check has failed, and no fault keeps one from being answered. There may be warnings. */
+  readonly isSound: boolean;
+}
+
+function rateTrouble({ answered, down, faults, membership, willReset }: Rated): Omit<Status, 'isSound'> | null {
+  const { fault, label, level } = membership;
+  if (level === 'unreachable') return { level, label };
+  if (answered.some(({ id }) => id === 'split-brain')) return { level: 'split-brain', label: 'Split brain' };
+  const unknown = answered.find(({ id }) => id === 'state-unknown');
+  if (unknown !== undefined) return { level: 'at-risk', label: unknown.summary ?? 'Unknown' };
+  const [worst] = faults;
+  const isDown = worst?.impact === 'service' && worst.severity === 'error' && !willReset;
+  if (isWorse(level, 'notice'))
+    return { level, label: isDown && level === 'degraded' ? `${LABELS.workloads}. ${label}` : label };
+  if (willReset || faults.some(({ severity }) => severity === 'error')) {
+    const state = isDown ? LABELS.workloads : 'At risk';
+    return { level: 'at-risk', label: fault === undefined ? state : `${state}. ${label}` };
+  }
+  if (level === 'notice') return { level, label };
+  if (down > 1) return { level: 'notice', label: `${down} workloads are not running` };
+  return worst === undefined ? null : { level: 'notice', label: worst.summary ?? LABELS[worst.check ?? 'recovery'] };
+}
+
+export function rateStatus(rated: Rated): Status {
+  const trouble = rateTrouble(rated);
+  if (trouble !== null) return { ...trouble, isSound: false };
+  return rated.warnings === 0
+    ? { level: 'good', label: rated.membership.label, isSound: true }
+    : { level: 'notice', label: counted(rated.warnings, 'warning'), isSound: true };
+}
+
+export function verdictTone(verdict: {
+  readonly level: Level;
+  readonly reset: { readonly isUncertain?: true } | null;
+  readonly risks: readonly Finding[];
+}): 'good' | 'warn' | 'bad' {
+  const { level, reset, risks } = verdict;
+  if (level === 'good') return 'good';
+  return reset === null && risks.length === 0 && (level === 'notice' || level === 'degraded') ? 'warn' : 'bad';
+}

@@ -1,0 +1,21 @@
+/** The input of the presenter. The app's view of a cluster has these fields, and a command has the first two. */
+import type { ReportedFacts } from '../cluster/facts.ts';
+import type { Placement } from '../cluster/workloads.ts';
+import type { Topology } from '../topology/topology.ts';
+import type { Verdict } from '../verdict.ts';
+import type { KnownGuest } from './names.ts';
+
+export interface AssessedCluster {
+  readonly facts: ReportedFacts;
+  readonly health: Verdict;
+  readonly workloads?: readonly Placement[];
+  readonly topology?: Pick<Topology, 'nodes' | 'stopped'>;
+  readonly capabilities?: { readonly realMachines: boolean; readonly runsWorkloads: boolean };
+}
+
+/** With the guests that the page has asked for. They add names and effects, and never change a state. */
+export interface ShownCluster extends AssessedCluster {
+  readonly guests?: readonly KnownGuest[];
+  /** A sentence from each node whose guests wait for quorum to start. */
+  readonly guestsWaiting?: readonly string[];
+}
