@@ -120,7 +120,7 @@ export function contradictions({
   );
 
   const down = cards.filter(({ words }) => /^(Down|Engine down|Cut off)/.test(words));
-  const counted = /(\d+) (?:of \d+ )?nodes? down/.exec(`${sidebar.words} ${strip}`)?.[1];
+  const counted = /(\d+) (?:of \d+ )?nodes? (?:offline|cut off|fenced|out)/.exec(`${sidebar.words} ${strip}`)?.[1];
   deny(
     counted !== undefined && Number(counted) !== down.length,
     'the verdict counts other nodes as down than the cards',
@@ -136,7 +136,7 @@ export function contradictions({
 
   const hasGap = findings.some(({ id }) => id === 'no-fencing');
   deny(
-    hasGap && (survives === 'yes' || strip.includes('the cluster can tolerate')),
+    hasGap && (survives === 'yes' || strip.includes('The cluster can tolerate')),
     'it survives a node that it cannot fence',
   );
   deny(

@@ -132,9 +132,14 @@ const RETURN_ONE_BY_ONE =
   'Afterwards, start the missing nodes one at a time, and only with a working network to this node.';
 
 /** It comes last, because programs read the lines of corosync-quorumtool by their place. */
-function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watchdog: ArmedWatchdog | null): string {
+function formatVerdict(
+  { headline, isSound, label }: Verdict,
+  checkup: LastCheckup | null,
+  watchdog: ArmedWatchdog | null,
+): string {
   const made = checkup === null ? '' : `the health check of ${formatDate(new Date(checkup.atMs))}`;
   const lines = [
+    ...(isSound ? [] : [label]),
     headline,
     ...(watchdog === null
       ? []

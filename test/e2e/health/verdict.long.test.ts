@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { withFindings } from '../../../agent/core/health/verdict.ts';
 import { finding } from '../../../agent/core/health/finding.ts';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -410,13 +411,23 @@ test('a node that cannot be fenced, and one that is about to be reset, on every 
     const withReset = <Node extends { readonly nodeId: number }>(nodes: readonly Node[]): Node[] =>
       nodes.map((one) => (one.nodeId === 4 ? { ...one, resetsAtMs } : one));
     served.show(
-      scene({ apart: [4] }, (one) => ({
-        ...one,
-        members: withReset(one.members),
-        facts: { ...one.facts, nodes: withReset(one.facts.nodes) },
-      })),
+      scene({ apart: [4] }, (one) =>
+        withFindings(
+          {
+            ...one,
+            members: withReset(one.members),
+            facts: { ...one.facts, nodes: withReset(one.facts.nodes) },
+          },
+          [],
+        ),
+      ),
     );
-    await shows('cluster-trouble', /^pve4 will be reset by its watchdog in about \d+ s\.$/, 'countdown', 'dark');
+    await shows(
+      'cluster-trouble',
+      /^pve4 is cut off\. pve4 will be reset by its watchdog in about \d+ s\.$/,
+      'countdown',
+      'dark',
+    );
     await page
       .getByTestId('node-pve4')
       .getByText(/Reset in \d+ s/)

@@ -23,7 +23,10 @@ test('an outage has one primary button, its alarm is one sentence and one button
   await page.evaluate("location.hash = '#/topology'");
   const alarm = page.getByTestId('cluster-trouble');
   await alarm.getByRole('button', { name: 'Repair…' }).waitFor();
-  assert.equal(await alarm.locator('p').innerText(), 'Read-only until one more node returns: pve2 and pve3 are down.');
+  assert.equal(
+    await alarm.locator('p').innerText(),
+    'pve2 and pve3 are offline. Read-only until one more node returns.',
+  );
   assert.deepEqual(await alarm.getByRole('button').allInnerTexts(), ['Repair…']);
   assert.deepEqual(await page.locator('main button.primary').allInnerTexts(), ['Repair…']);
   const overflow = "(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('.sidebar'))";

@@ -111,7 +111,7 @@ echo $(( $(cut -d. -f1 /proc/uptime) + 8 )) > /var/lib/ringmaster-trial/deadline
     void test('the guest of a node that is only cut off is named, and not started elsewhere', async () => {
       await pve.blockCorosync(victim, true);
       await at('cluster-trouble')
-        .getByText(new RegExp(`vm:10${victim.number}\\)? is frozen on ${victim.name}`))
+        .getByText(new RegExp(`vm:10${victim.number}\\)? is frozen`))
         .waitFor();
       await until('HA to be armed again', WAIT_MS, async () => (await armedNodes()).length === 2);
       await picture('cut-off');
@@ -123,7 +123,7 @@ echo $(( $(cut -d. -f1 /proc/uptime) + 8 )) > /var/lib/ringmaster-trial/deadline
     void test('it is recovered after the administrator confirms that the node is off', async () => {
       await victim.cutPower();
       await view.page.keyboard.press('Escape');
-      await at('cluster-trouble').getByText(`frozen on ${victim.name}, which is offline`).waitFor();
+      await at('cluster-trouble').getByText(`${victim.name} is offline`).waitFor();
       await picture('frozen');
       await at('cluster-trouble').getByRole('button', { name: 'Recover guests…' }).click();
       assert.equal(await at('recover-guests-ok').isDisabled(), true);

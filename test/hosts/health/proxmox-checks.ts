@@ -89,11 +89,7 @@ export function describeProxmoxChecks(): void {
       assert.ok(await until(() => on.hosts.cluster.resets.length > 0, 120_000, 200));
       const offS = (Date.now() - resetsAtMs) / 1000;
       assert.ok(offS > -12 && offS < 25, `the reset came ${offS} s after its forecast`);
-      await waitFor(
-        () => /vm:100 should be running, but is down/.test(on.cluster.health.headline),
-        45_000,
-        'the guest',
-      );
+      await waitFor(() => /vm:100 is down/.test(on.cluster.health.headline), 45_000, 'the guest');
     });
   });
 }

@@ -110,7 +110,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     assert.match(out, /is not complete\. On pve2: the cluster engine is running version \d+ instead of/);
     assert.match(
       lab.run('pve1', 'pvecm status'),
-      /At risk\. The rollback of corosync\.conf version \d+ is not complete/,
+      /At risk\nThe rollback of corosync\.conf version \d+ is not complete/,
     );
     lab.run('pve2', `${FIX_UIDGID} && corosync-cfgtool -R`);
     await until('the end of the warning', 30_000, () => !lab.run('pve1', 'pvecm status').includes('is not complete'));

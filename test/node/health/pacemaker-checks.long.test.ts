@@ -403,7 +403,7 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       properties: { 'stonith-enabled': 'false' },
       later: 'inject --op-inject app_stop_0@db1=1',
     });
-    assert.match(cluster.verdict.headline, /^app is blocked: app failed to stop on db1/);
+    assert.match(cluster.verdict.headline, /^app failed to stop on db1/);
     assert.deepEqual(cluster.findings.map(({ fault }) => fault).slice(0, 2), ['stop-failed', 'fencing-disabled']);
     assert.doesNotMatch(listFaults(cluster).join(), /unmanaged/);
   });
@@ -456,6 +456,6 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       later: 'for node in db1 db2 db3; do settle --op-inject edge_start_0@$node=1; done',
     });
     assert.match(listFaults(cluster).join('\n'), /^error remote-node-lost: The remote node edge is offline[^\n]*$/);
-    assert.match(cluster.verdict.headline, /^worker is not running, because edge is offline/);
+    assert.match(cluster.verdict.headline, /^The remote node edge is offline.* worker is down/);
   });
 });

@@ -24,7 +24,7 @@ import { emptyTreeDisk, fillTreeDisk, putTreeOnSmallDisk } from '../small-tree-d
 const NODES = ['pve1', 'pve2', 'pve3'];
 const FOLDER = '/var/lib/ringmaster/tree';
 const WAIT_MS = 60_000;
-const LOST = /^At risk\. \/etc\/pve has lost all its files/;
+const LOST = /^\/etc\/pve has lost all its files/;
 const FIREWALL = '[OPTIONS]\\nenable: 1\\npolicy_in: ACCEPT\\n[RULES]\\nIN DROP -p tcp -dport 4711\\n';
 
 export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabStatus): void {
@@ -67,12 +67,12 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
     /** pve3 has the fault. `askedOn`: the nodes whose commands work. */
     async function assertNotCounted(cause: string, askedOn: readonly string[]): Promise<void> {
       const named = `pve3 cannot store changes to /etc/pve: .*${cause}`;
-      await appShows(new RegExp(`^Degraded: one more failure.* ${named}`));
+      await appShows(new RegExp(`${named}.* Degraded: one more failure`));
       const view = cluster() ?? assert.fail();
       const survives = (id: number): boolean => outcomeOf(view, [], { ...NO_FAILURE, nodeIds: [id] }).quorate;
       assert.deepEqual([view.health.survives, survives(2), survives(3)], [0, false, true]);
       for (const node of askedOn) {
-        await commandShows(node, 'pvecm status', /^Degraded: one more failure.* pve3 cannot store changes/m);
+        await commandShows(node, 'pvecm status', /pve3 cannot store changes.* Degraded: one more failure/);
         const { code, out } = lab.on(node, 'pvecm may-stop pve2');
         assert.match(`${code} ${out}`, /^1 No: pve3 cannot store changes to \/etc\/pve\./);
         assert.match(lab.run(node, 'pvecm may-stop pve3'), /^Yes/);
@@ -205,7 +205,7 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       await commandShows(
         'pve3',
         'pvecm status',
-        /At risk\. \/etc\/pve has lost all its files[^]*pmxcfs restore --missing/,
+        /At risk\n\/etc\/pve has lost all its files[^]*pmxcfs restore --missing/,
       );
       assert.match(lab.on('pve1', 'pvecm doctor').out, /^Error: \/etc\/pve has lost all its files/m);
       // A node ends a guest ten seconds after its configuration is gone.

@@ -39,7 +39,9 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
 
   test('the verdict of pvecm status has the check-up that another node has made, and says when that is old', async () => {
     const verdict = (): string => lab.run('pve3', 'pvecm status').split('Verdict\n~~~~~~~\n')[1] ?? '';
-    await until('pve2 to be gone', 20_000, () => verdict().startsWith('Degraded: one more failure'));
+    await until('pve2 to be gone', 20_000, () =>
+      verdict().startsWith('Degraded. 1 node offline\npve2 is offline. Degraded: one more failure'),
+    );
     assert.match(verdict(), /No health check has been run yet/);
     const kept = (): string[] =>
       (JSON.parse(lab.run('pve3', 'pvecm status --json')) as { checkup: LastCheckup }).checkup.findings.map(

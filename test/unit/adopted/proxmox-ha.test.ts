@@ -207,7 +207,7 @@ describe('frozen guests', () => {
 
   test('of an offline node are each named in the alarm, which offers their recovery', () => {
     const { findings, headline } = assess({ services: FROZEN, away: [2] });
-    assert.match(headline, /were frozen when pve2 left the cluster\. pve2 is offline\. ct:101 and vm:100 are down\./);
+    assert.match(headline, /were frozen when pve2 left the cluster\. pve2 is offline\. ct:101 and vm:100 are frozen\./);
     assert.deepEqual(findings[0]?.remedy?.action, { kind: 'recover-guests', nodeId: 2, name: 'pve2' });
   });
 

@@ -6,7 +6,7 @@ import type { NodeFacts, ReportedFacts } from '../cluster/facts.ts';
 import { NODE_STATES } from '../cluster/node-state.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { withEffects, type Finding } from '../finding.ts';
-import { isDoubleStart, isDown, type Outage, type Reset } from '../harms.ts';
+import { isDoubleStart, type Outage, type Reset } from '../harms.ts';
 import { adviseOnStoreFaults, describeStoreFaults, STORE_FAILED } from '../node/store-fault.ts';
 import { distinct, listNames, nameGuests, type KnownGuest } from './names.ts';
 
@@ -60,6 +60,8 @@ function describeFate(outages: readonly Outage[], faulty?: string): string {
       return `${are} promoted twice, which can corrupt data.`;
     case 'outside':
       return `${are} still running on ${listNames(nodes)}, outside the cluster.`;
+    case 'frozen':
+      return `${are} frozen.`;
     case 'not-promoted':
       return `${are} not promoted.`;
     case 'failing':
@@ -73,8 +75,8 @@ function describeFate(outages: readonly Outage[], faulty?: string): string {
 
 /** A sentence for each kind of outage, the worst first. All that are down are counted together. */
 const describeOutages = (outages: readonly Outage[], faulty?: string): string[] =>
-  [...Map.groupBy(outages, (outage) => (isDown(outage) ? 'down' : outage.fate)).values()].map((same) =>
-    describeFate(same, faulty),
+  [...Map.groupBy(outages, (outage) => (outage.fate === 'awaits-fencing' ? 'down' : outage.fate)).values()].map(
+    (same) => describeFate(same, faulty),
   );
 
 const isOnlyWaiting = ({ fault }: Finding): boolean => fault === 'awaiting-fencing' || fault === 'guest-down';

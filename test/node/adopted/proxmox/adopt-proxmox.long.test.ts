@@ -325,8 +325,9 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await whileHealthy(async () => {
       try {
         await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
-        await headlineBegins('At risk. /etc/pve is not working on pve2.');
-        assert.equal(headline().match(/not working/g)?.length, 1, headline());
+        await until('the alarm', 20_000, () => on.cluster.health.level === 'at-risk', headline);
+        assert.match(headline(), /\/etc\/pve.* pve2/);
+        assert.equal(headline().match(/pve2/g)?.length, 1, headline());
         assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve time out/);
         assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
       } finally {
@@ -350,7 +351,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await whileHealthy(async () => {
       await restartWith(withDevice, 3);
       try {
-        await headlineBegins('The QDevice is not voting');
+        await until('the alarm', 20_000, () => /^The QDevice .*is not voting/.test(headline()), headline);
       } finally {
         await restartWith(before, 2);
       }
