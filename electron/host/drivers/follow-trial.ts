@@ -46,7 +46,7 @@ export async function followTrial(
   clusterId: string,
   operation: string,
   /** The newest first. */
-  history: () => Promise<readonly Pick<EndedApply, 'id' | 'version' | 'outcome' | 'reason' | 'by'>[]>,
+  history: () => Promise<readonly Pick<EndedApply, 'id' | 'version' | 'outcome' | 'reason' | 'by' | 'incomplete'>[]>,
   /** The newest entry before this apply: a version that was rolled back can be applied again. */
   earlier: string | null,
   everyMs = TRIAL_POLL_MS,
@@ -74,10 +74,12 @@ export async function followTrial(
 }
 
 function describeRollback(
-  { reason, version }: Pick<EndedApply, 'reason' | 'version'>,
+  { incomplete, reason, version }: Pick<EndedApply, 'incomplete' | 'reason' | 'version'>,
   check: ApplyCheck | null,
 ): string {
   const why = withFullStop(reason);
+  if (check === null && incomplete !== undefined)
+    return `${nameVersionFirst(version)} was not confirmed, and was not fully rolled back on ${incomplete}`;
   if (check === null) return `${nameVersionFirst(version)} was rolled back: ${why}`;
   const losses = check.comparison?.losses ?? [];
   return losses.length === 0

@@ -2,7 +2,7 @@
 import { nameVersion, nameVersionFirst } from '../../../agent/core/conf/version-words.ts';
 import { describeLosses, type ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
 import { compareChecks } from '../../../agent/core/health/baseline/new-failures.ts';
-import { finding, worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
+import { finding, worstFirst, type Finding, type Remedy } from '../../../agent/core/health/finding.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import type { ApplyCheck, ClusterState, ConfTrial } from '../api.ts';
 
@@ -258,6 +258,15 @@ function heldTrial(cluster: ClusterState, { endedMs, subject, trial }: Entry): C
   return { ...trial, phase: 'revert', rollsBackAtMs: null, explainsUntilMs, lost: [], linksLost: [], brokenFromMs };
 }
 
+const CHECK_SETTINGS: Remedy = {
+  text: 'If a node names a step, carry it out. Otherwise check corosync.conf, and apply the settings that you want.',
+  action: { kind: 'edit-conf' },
+};
+
+/** The other findings know the cause, and whether a node may return. */
+const FOLLOW_OTHERS =
+  'Follow the advice of the other findings, or restore by hand what is missing. This finding ends when the cluster works as it did before the change.';
+
 function findingsOf({ comparison, error, stage, version }: ApplyCheck): Finding[] {
   if (comparison === null) {
     const lead = `The rollback of ${nameVersion(version)} is not verified yet.`;
@@ -272,6 +281,7 @@ function findingsOf({ comparison, error, stage, version }: ApplyCheck): Finding[
         detail,
       }),
     ];
+  const remedy = comparison.losses.some(({ key }) => key === 'settings') ? CHECK_SETTINGS : FOLLOW_OTHERS;
   const lead = `The rollback of ${nameVersion(version)} is incomplete: ${first.text}`;
-  return [finding('rollback-incomplete', 'error', lead, { detail })];
+  return [finding('rollback-incomplete', 'error', lead, { detail, remedy })];
 }

@@ -58,6 +58,16 @@ describe('the operation of an apply', () => {
     assert.equal(await errorWith(null), 'Version 8 was not confirmed, and its rollback could not be verified.');
   });
 
+  test('does not call a change rolled back when somebody has edited its file', async () => {
+    const { operations, id } = await appliedOperation();
+    const ended = { ...entry('only', 'reverted'), incomplete: 'a: corosync.conf was edited.' };
+    await followTrial(contextOf(operations), 'c', id, () => Promise.resolve([ended]), null, 1);
+    assert.equal(
+      operations.views()[0]?.error,
+      'Version 8 was not confirmed, and was not fully rolled back on a: corosync.conf was edited.',
+    );
+  });
+
   test('does not claim that an offline node has the change', async () => {
     const { operations, id } = await appliedOperation();
     const history = () => Promise.resolve([entry('only', 'confirmed')]);

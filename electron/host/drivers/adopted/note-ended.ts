@@ -51,11 +51,13 @@ export function noteEnded(history: AdoptedHistory, nodeName: string, facts: Host
       if (!isKnown) history.markIncomplete(cluster, begun.id, `${nodeName} does not have the old corosync.conf.`);
     }
   }
-  if (trial?.incomplete !== undefined)
-    history.markIncomplete(
-      statusOf(facts.observation)?.clusterName ?? '',
-      trial.meta.id,
-      `${nodeName}: ${trial.incomplete}`,
-    );
+  noteIncomplete(history, nodeName, facts);
   return news;
+}
+
+/** Records what the rollback timer of a node has left undone. */
+export function noteIncomplete(history: AdoptedHistory, nodeName: string, { observation }: HostReading): void {
+  const trial = valueOf(observation.trial);
+  if (trial?.incomplete === undefined) return;
+  history.markIncomplete(statusOf(observation)?.clusterName ?? '', trial.meta.id, `${nodeName}: ${trial.incomplete}`);
 }

@@ -13,8 +13,9 @@ import { checkGate } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
 import { waitUntilArmed } from '../proxmox/disarm.ts';
+import { noteIncomplete } from './note-ended.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
-import { sameSettings, sortedNodeNames } from './trial/file-state.ts';
+import { isEditedSince, sortedNodeNames } from './trial/file-state.ts';
 import { takeSnapshot } from './trial/health.ts';
 import { LEASE_S, renewLease } from './trial/lease.ts';
 import { finishStoppedTrial, restartStoppedTimers } from './trial/stopped-timer.ts';
@@ -106,10 +107,9 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
     known.every((facts) => clusterTextOf(facts) !== after) &&
     Date.now() > begun.startedMs + begun.confirmWithinMs;
   if (ended === null && !isReverted && !isGone) return null;
-  // The cluster was changed after the rollback.
+  // The history says that such a change was not rolled back, and the checks judge the file that the cluster has now.
   const isLater = (facts: HostReading): boolean =>
-    valueOf(facts.observation.trial)?.incomplete === undefined &&
-    ![baseline.before, begun.before, after].some((text) => sameSettings(clusterTextOf(facts) ?? text, text));
+    isEditedSince(clusterTextOf(facts) ?? after, [baseline.before, begun.before], after);
   const quorate = known.filter(({ observation }) => isQuorateHost(observation));
   // The baseline cannot be reached again once one of its nodes has been removed.
   const hasLostNode = baseline.snapshot.nodes.some(({ nodeId }) => !members.some((node) => node.nodeId === nodeId));
@@ -229,6 +229,8 @@ export async function rollBackAdopted(context: Context, clusterId: string, by: s
   await restartStoppedTimers(trial.nodes, by);
   const { isComplete, state } = await rollBackTrial(trial, `${by} rolled it back.`);
   trial.ended('reverted', `${by} rolled it back. ${state}`, by);
+  for (const { link, name } of trial.nodes)
+    if (link.adopted !== null) noteIncomplete(context.history, name, link.adopted);
   if (!isComplete) throw new Error(`The rollback is not complete. ${state}`);
   context.history.markVerified(trial.survey.view.name, trial.meta.id);
   return trial.meta.disarmed ? `${state} ${await untilArmed(trial.survey)}` : state;

@@ -150,6 +150,26 @@ done`);
     assert.deepEqual((await second.app.api.planRepair(id, {})).blockers, []);
   });
 
+  test('raises no alarm after somebody else has edited it during the countdown', async (t) => {
+    const on = await openApp(t);
+    const { api } = on.app;
+    await on.succeeded(await on.apply(await on.plan(withToken(4500)), 300_000));
+    const raise = String.raw`awk '$1 == "config_version:" { $2++ } { print }' ${SHARED_CONF} > /root/edited`;
+    await hosts.run('hp2', `${raise} && cp /root/edited ${SHARED_CONF}.new && mv ${SHARED_CONF}.new ${SHARED_CONF}`);
+    await hosts.runOnAll("timeout 90 sh -c 'until [ -s /var/lib/ringmaster-trial/outcome ]; do sleep 1; done'");
+    const findError = () =>
+      on.app.snapshot().operations.find(({ error }) => error?.includes('edited during the trial'))?.error;
+    await until('the end of the task', 60_000, () => findError() !== undefined);
+    assert.match(findError() ?? '', /was not fully rolled back on hp\d: corosync.conf was edited/);
+    await until('a healthy cluster', 30_000, () => on.cluster.health.isSound && on.cluster.applyCheck === undefined);
+    assert.deepEqual(await readTokens(), [4500, 4500, 4500]);
+    assert.match((await api.confHistory(on.cluster.id))[0]?.incomplete ?? '', /edited during the trial/);
+
+    await on.succeeded(await on.apply(await on.plan(withToken(4600)), 300_000));
+    await api.confirmConf(on.cluster.id);
+    await waitForEndOfTrial(on);
+  });
+
   test('has no incomplete rollback once a node that died in the trial is removed', async (t) => {
     const on = await openApp(t);
     const { api } = on.app;

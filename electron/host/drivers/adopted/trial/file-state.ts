@@ -1,4 +1,5 @@
 /** Says which file each node has after a trial, by the node's own report. Pure. */
+import { versionOf } from '../../../../../agent/core/conf/read-model.ts';
 import { setConfigVersion } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { hasOrHave, isOrAre } from '../../../../../agent/core/counted.ts';
@@ -19,6 +20,14 @@ export interface TrialTexts {
 /** pmxcfs takes a file under a new number only: the same settings are the same file. */
 export const sameSettings = (one: string, other: string): boolean =>
   setConfigVersion(one, 0).trim() === setConfigVersion(other, 0).trim();
+
+/**
+ * Somebody else has written this file during the trial or after it, so no rollback is left to wait for. `former`: the texts from before
+ * the trial. An edit may raise only the version, and a rollback never restores the new settings.
+ */
+export const isEditedSince = (text: string, former: readonly string[], after: string): boolean =>
+  !former.some((old) => sameSettings(text, old)) &&
+  (!sameSettings(text, after) || (versionOf(text) ?? 0) > (versionOf(after) ?? 0));
 
 const has = (facts: HostReading | null, text: string): boolean => {
   const own = facts === null ? null : clusterTextOf(facts);

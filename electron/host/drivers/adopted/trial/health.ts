@@ -1,5 +1,6 @@
 /** Collects the health snapshot of an adopted cluster over SSH. agent/core/health/baseline has the rules. */
-import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { deviceOf, effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
 import { findDrift } from '../../../../../agent/core/conf/running-conf.ts';
 import { findUnloaded } from '../../../../../agent/core/engine/read-back.ts';
 import {
@@ -126,14 +127,18 @@ function findUnapplied(facts: HostReading, { after, before, expected }: HealthRe
     ];
   }
   if (trial?.decided === 'reverted' && !isFinished(trial)) return ['the rollback is still in progress'];
-  if (trial?.incomplete !== undefined) return [trial.incomplete];
   // On Proxmox VE the old settings return under a new config_version.
   const drift = isRunning ? findDrift(before, cmap).filter((key) => key !== 'totem.config_version') : [];
   const hasNewFile = [onDisk, diskTextOf(facts)].includes(after) && !sameSettings(before, after);
-  return [
+  const differences = [
     ...(hasNewFile ? ['the new corosync.conf is still installed'] : []),
     ...drift.slice(0, 3).map((key) => `${key} differs from its value before the change`),
   ];
+  if (trial?.incomplete === undefined) return differences;
+  // The timer keeps its note after the administrator has finished the rollback. The keys do not show that a restart is still due.
+  const isLoadedByReload = trial.meta.method === 'reload' && isDeepStrictEqual(deviceOf(before), deviceOf(after));
+  const isRestored = differences.length === 0 && isRunning && sameSettings(onDisk, before);
+  return isRestored && isLoadedByReload ? [] : [trial.incomplete];
 }
 
 type Workloads = Pick<ClusterSnapshot, 'ha' | 'workloads'>;
