@@ -104,6 +104,51 @@ test('the first check that fails is named with its node and its command, and the
   }
 });
 
+test('a bridge or bond that leads to no NIC is not taken for a cable fault', () => {
+  const device = (name: string, flags: string, rest = ''): string =>
+    `9: ${name}: <${flags}> mtu 1500 ${rest} state UP\\    link/ether 02:00:00:00:01:00`;
+  const empty = nic(3, 'NO-CARRIER,UP');
+  const renamed = device('enp5s0', 'BROADCAST');
+  const guest = device('tap100i0', 'UP,LOWER_UP', 'master eth0');
+  const bond = device('bond0', 'NO-CARRIER,UP', 'master eth0');
+  const vlan = empty.replace('eth0:', 'eth0@vmbr0:');
+  const cases: [nics: string[], stacks: string, title: string][] = [
+    [[empty, renamed], 'F eth0 enp4s0', 'The port enp4s0 of eth0 does not exist'],
+    [[nic(3), guest, renamed], 'F eth0 enp4s0', 'The port enp4s0 of eth0 does not exist'],
+    [[empty, renamed], 'F eth0 enp4s0.20', 'The port enp4s0 of eth0 does not exist'],
+    [[empty, bond], 'F eth0 bond0\nF bond0 eno1 eno2', 'The ports eno1 and eno2 of bond0 do not exist'],
+    [[empty], 'F eth0 bond0\nF bond0 eno1 eno2', 'The ports eno1 and eno2 of eth0 do not exist'],
+    [[vlan, device('vmbr0', 'NO-CARRIER,UP')], 'F vmbr0 enp4s0', 'The port enp4s0 of vmbr0 does not exist'],
+    [[empty, `${renamed}\\    altname enp4s0`], 'F eth0 enp4s0', 'enp4s0 is not attached to eth0'],
+    [[empty], 'F eth0 regex en.*\n- eth0', 'No NIC is attached to eth0'],
+    [[empty], '- eth0', 'No NIC is attached to eth0'],
+    // These keep their own causes: ifdown of the bridge and of its port, and a cable that is pulled.
+    [[nic(3, 'MULTICAST')], 'F eth0 enp4s0', 'The interface eth0 is down'],
+    [[empty, device('eno1', 'BROADCAST', 'master eth0')], 'F eth0 eno1', 'The interface eno1 is down'],
+    [[empty, device('eno1', 'NO-CARRIER,UP', 'master eth0')], 'F eth0 eno1', 'There is no carrier on eno1'],
+    [[empty], '', 'There is no carrier on eth0'],
+  ];
+  for (const [nics, stacks, title] of cases)
+    assert.equal(summarize(planWith({ nics: nics.join('\n'), stacks }))[0], `Link 0: ${title} on n3`);
+});
+
+test('the missing port is read from /etc/network/interfaces, and the NIC that is not in use is named', (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-network-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, 'network'));
+  const text =
+    'iface eth0 inet static\n\t#bridge-ports eno1\n\tbridge-ports enp4s0 # uplink\niface vmbr1 inet manual\n\tbridge_ports none\n';
+  writeFileSync(join(root, 'network/interfaces'), text);
+  const { command } = listNetworkQuestions([]).find(({ name }) => name === 'network-stacks') ?? assert.fail();
+  const printed = execFileSync('sh', ['-c', command.replace(/ \/(etc|sys)\//g, ` ${root}/`)], { encoding: 'utf8' });
+  const nics = `${nic(3, 'NO-CARRIER,UP')}\n${nic(4, 'MULTICAST').replace('eth0', 'enp5s0')}`;
+  const [cause] = planWith({ nics, stacks: printed.replaceAll(root, '/etc') }).causes;
+  assert.deepEqual(cause?.details, [
+    'n3: /etc/network/interfaces needs enp4s0 for eth0, but "ip link" lists no such interface. Not in use: enp5s0.',
+  ]);
+  assert.doesNotMatch(cause.advice ?? assert.fail(), /cable/);
+});
+
 test('Corosync is not expected to listen on an address that reloads have taken out of its nodelist', () => {
   const { conf: text } = new SimulatedCluster('pacemaker', 3);
   const cmap = new Map(cmapOf(text))
@@ -224,7 +269,7 @@ test('the firewall of Proxmox VE gets a rule in its own configuration, because i
 test('a split without a failed check stays unknown, and says what was checked', () => {
   const [cause] = planWith({}).causes;
   assert.deepEqual([cause?.kind, cause?.commands], ['unknown', undefined]);
-  assert.match(cause?.details.join() ?? '', /These checks found nothing: carrier/);
+  assert.match(cause?.details.join() ?? '', /These checks found nothing: bridge and bond ports, carrier/);
 });
 
 test('the second ring of the bundled engine is diagnosed on its own port while the first one works', () => {

@@ -1,6 +1,7 @@
 /** The one state of each port: the end of a Corosync link on one node. Pure. */
 import { listDeadNics } from '../link-causes/carrier.ts';
 import type { LinkStatus } from '../observation/engine-status.ts';
+import { findEmptyDevice } from '../topology/cabling.ts';
 import { findCabling } from '../topology/node-cabling.ts';
 import { isOut } from './node-state.ts';
 import type { AssessedNode } from './nodes.ts';
@@ -17,6 +18,8 @@ export interface PortStatus {
   readonly state: PortState;
   /** The interfaces without a carrier that take it down. */
   readonly deadNics?: readonly string[];
+  /** The bridge or bond that takes it down, because no NIC is attached to it. */
+  readonly emptyDevice?: string;
 }
 
 /** `ports` leaves out those that are up, because the page gets them for 64 nodes each second. */
@@ -88,18 +91,22 @@ export function decidePorts(
         const list = (state: string): number[] => peers.flatMap(([id, links]) => (links.get(link) === state ? id : []));
         const device = cablings.get(node)?.links.find((own) => own.link === link)?.device;
         const deadNics = device === undefined ? [] : listDeadNics(device, ({ below }) => below).map(({ name }) => name);
-        return { node, deadNics, up: list('up'), down: list('down') };
+        // Guests give such a bridge a carrier, so the node must also lack a peer.
+        const hasLoss = deadNics.length > 0 || list('down').length > 0 || apart.has(node.nodeId);
+        const emptyDevice = device && hasLoss ? findEmptyDevice(device)?.name : undefined;
+        const fault = emptyDevice === undefined ? deadNics.length > 0 && { deadNics } : { emptyDevice };
+        return { node, fault, up: list('up'), down: list('down') };
       });
     const states = locateFaults(
       new Map(ends.map((end) => [end.node.nodeId, end])),
-      ends.flatMap(({ deadNics, node }) => (deadNics.length > 0 ? node.nodeId : [])),
+      ends.flatMap(({ fault, node }) => (fault ? node.nodeId : [])),
     );
-    for (const { deadNics, node } of ends) {
+    for (const { fault, node } of ends) {
       const state = states.get(node.nodeId) ?? 'unknown';
       // Without knet no link is reported, but two members need a working one.
       const isOnlyLink = node.addresses.length === 1 && inPartitions.has(node.nodeId);
       if (state === 'up' || (state === 'unknown' && isOnlyLink)) continue;
-      ports.get(node.nodeId)?.push({ link, state, ...(state === 'down' && deadNics.length > 0 && { deadNics }) });
+      ports.get(node.nodeId)?.push({ link, state, ...(state === 'down' && fault) });
     }
   }
   return ports;

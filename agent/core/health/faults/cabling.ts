@@ -86,7 +86,7 @@ const thinBonds: CablingRule = (nodes) =>
         : `has ${below.length === 0 ? 'no' : 'only one'} member`;
     }),
     (names) => [`A bond under a link has fewer than two working members on ${names}, so it is not redundant.`],
-    'Check the cable and the switch port of the missing member, or add a second NIC to the bond.',
+    'Check the cable and the switch port of the missing member, and whether its NIC has a new name. Otherwise add a second NIC to the bond.',
   );
 
 const bondInsteadOfLink: CablingRule = (nodes) =>

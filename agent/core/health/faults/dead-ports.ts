@@ -32,8 +32,10 @@ export function findCuttingPorts({ cluster, nodes }: Facts, names: readonly stri
   );
 }
 
-const listNics = ({ nodes }: ClusterFacts, { link, node }: Port): readonly string[] =>
-  nodes.find(({ name }) => name === node)?.ports?.find((port) => port.link === link)?.deadNics ?? [];
+const findStatus = ({ nodes }: ClusterFacts, { link, node }: Port) =>
+  nodes.find(({ name }) => name === node)?.ports?.find((port) => port.link === link);
+
+const listNics = (cluster: ClusterFacts, port: Port): readonly string[] => findStatus(cluster, port)?.deadNics ?? [];
 
 /** `eno2 on pve1`, or `link 0 on pve1` where the interface is unknown. */
 const namePorts = (cluster: ClusterFacts, ports: readonly Port[]): string =>
@@ -45,18 +47,35 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
     const names = listed(ends.map(({ node }) => node));
     return `${index === 0 ? 'Link' : 'link'} ${link} is down on ${names}`;
   });
-  const unplugged = ports.filter((port) => listNics(cluster, port).length > 0);
+  const empty = ports.flatMap((port) => {
+    const device = findStatus(cluster, port)?.emptyDevice;
+    return device === undefined ? [] : { ...port, device };
+  });
+  const cabled = ports.filter((port) => findStatus(cluster, port)?.emptyDevice === undefined);
+  const unplugged = cabled.filter((port) => listNics(cluster, port).length > 0);
+  const devices = listed([...new Set(empty.map(({ device, node }) => `${device} on ${node}`))]);
+  const advice = [
+    empty.length > 0 &&
+      `No NIC is attached to ${devices}. Compare the ports in the network configuration with "ip link": a NIC may have a new name.`,
+    cabled.length > 0 &&
+      (unplugged.length === cabled.length
+        ? `Check the cable and the switch port of ${namePorts(cluster, cabled)}.`
+        : `Check the cable, the switch port and the firewall for ${namePorts(cluster, cabled)}.`),
+  ];
   return {
     detail: `${clauses.join(', and ')}.`,
     ports,
     links: byLink.map(([link]) => link),
-    evidence: unplugged.map((port) => ({
-      node: port.node,
-      text: `There is no carrier on ${listed(listNics(cluster, port))}, which link ${port.link} uses.`,
-    })),
-    remedy:
-      unplugged.length === ports.length
-        ? `Check the cable and the switch port of ${namePorts(cluster, ports)}.`
-        : `Check the cable, the switch port and the firewall for ${namePorts(cluster, ports)}.`,
+    evidence: [
+      ...empty.map(({ device, link, node }) => ({
+        node,
+        text: `No NIC is attached to ${device}, which link ${link} uses.`,
+      })),
+      ...unplugged.map((port) => ({
+        node: port.node,
+        text: `There is no carrier on ${listed(listNics(cluster, port))}, which link ${port.link} uses.`,
+      })),
+    ],
+    remedy: advice.filter((sentence) => sentence !== false).join(' '),
   };
 }

@@ -7,6 +7,7 @@ import type { LinkNode, NetworkEvidence, Nic } from './evidence.ts';
 import { findIptablesDrop } from './iptables.ts';
 import { findNftDrops } from './nftables.ts';
 import type { Packet } from './packet-filter.ts';
+import { findMissingUplink, GUEST_PORT } from './uplinks.ts';
 
 export interface LinkEnd {
   readonly name: string;
@@ -36,13 +37,16 @@ export interface LinkFault {
 type Check = (own: LinkEnd, peer: LinkEnd, all: readonly LinkEnd[]) => LinkFault | null;
 
 const MAKE_PERMANENT = 'The command lasts until the next reboot, so also correct the permanent configuration.';
-const GUEST_PORT = /^(tap|veth|fwpr|fwln|vnet)/;
 
 const nicOf = ({ device, network }: LinkEnd): Nic | undefined => network.nics.find(({ name }) => name === device);
 const ipOf = ({ address }: LinkEnd): string => (familyOf(address) === 6 ? 'ip -6' : 'ip');
 const isOnLink = (own: LinkEnd, peer: LinkEnd): boolean => isInSubnet(peer.address, own.address, own.prefix);
 const destinationOf = (own: LinkEnd, peer: LinkEnd): string =>
   isOnLink(own, peer) ? networkOf(own.address, own.prefix) : peer.address;
+
+/** In a routed mesh, the address may be on a bridge that has no port on purpose. */
+const checkUplink: Check = ({ device, network }, peer) =>
+  (network.routes.get(peer.address)?.device ?? device) === device ? findMissingUplink(network, device) : null;
 
 const checkCarrier: Check = (own) => {
   const nic = nicOf(own);
@@ -297,6 +301,7 @@ const checkMtu: Check = (own, peer, all) => {
 };
 
 export const CHECKS: readonly Check[] = [
+  checkUplink,
   checkCarrier,
   checkAddress,
   checkRoute,
@@ -315,4 +320,4 @@ export const GUESSES: readonly Check[] = [
 ];
 
 export const CHECKED =
-  'carrier, addresses, routes and policy rules, neighbor entries, duplicate addresses, firewall rules, listening ports and MTU';
+  'bridge and bond ports, carrier, addresses, routes and policy rules, neighbor entries, duplicate addresses, firewall rules, listening ports and MTU';

@@ -11,6 +11,18 @@ export interface Nic {
   readonly hasCarrier: boolean;
   /** The bridge or bond that it is a port of. */
   readonly master: string | null;
+  /** The device below a VLAN. */
+  readonly parent: string | null;
+  /** ifupdown2 accepts these too. */
+  readonly altNames: readonly string[];
+}
+
+/** A bridge, bond or VLAN, with the devices that it should have below it. It may not exist now. */
+export interface Stack {
+  readonly device: string;
+  /** Empty, and without a file, where the network configuration is not that of ifupdown. */
+  readonly ports: readonly string[];
+  readonly file: string | null;
 }
 
 /** The answer of `ip route get` for the address of a peer. */
@@ -51,6 +63,8 @@ interface Rulesets {
 export interface NetworkEvidence {
   readonly nics: readonly Nic[];
   readonly configured: readonly ConfiguredAddress[];
+  /** Empty for a capture of an earlier release. */
+  readonly stacks: readonly Stack[];
   /** By the address of the peer. */
   readonly routes: ReadonlyMap<string, Route>;
   /** The lines of `ip rule`. */

@@ -54,6 +54,12 @@ export const listNics = (device: Device): Device[] => flattenDevices(device).fil
 export const isTraced = ({ below, kind }: Device): boolean =>
   kind === 'nic' || (below.length > 0 && below.every(isTraced));
 
+/** The bridge or bond in which the path ends, if no branch reaches a NIC. */
+export function findEmptyDevice(device: Device): Device | undefined {
+  const ends = flattenDevices(device).filter(({ below }) => below.length === 0);
+  return ends.every(({ kind }) => kind === 'bridge' || kind === 'bond') ? ends[0] : undefined;
+}
+
 export const nicKey = (nodeId: number, { name }: Pick<Device, 'name'>): string => `nic ${nodeId} ${name}`;
 export const switchKey = ({ id }: Pick<Neighbor, 'id'>): string => `switch ${id}`;
 

@@ -1,7 +1,7 @@
 /** The commands that show why a Corosync link is down, and their reader. They change nothing. Pure. */
 import { plainAddress } from '../../conf/address.ts';
 import { textOf, type Answers, type Question } from '../../tool-output/sections.ts';
-import type { ConfiguredAddress, NetworkEvidence, Route } from '../../health/link-causes/evidence.ts';
+import type { ConfiguredAddress, NetworkEvidence, Route, Stack } from '../../health/link-causes/evidence.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { visibleText } from '../../visible-text.ts';
 
@@ -41,6 +41,15 @@ const CONFIGURED = `for file in /etc/network/interfaces /etc/network/interfaces.
   [ ! -f "$file" ] || awk -v file="$file" ${quote(READ_ADDRESSES)} "$file"
 done`;
 
+/** Prints "FILE DEVICE PORT..." for ifupdown, and then "- DEVICE" for each bridge and bond that exists. */
+const STACKS = String.raw`for file in /etc/network/interfaces /etc/network/interfaces.d/*; do
+  [ ! -f "$file" ] || awk -v file="$file" '{ sub(/#.*/, "") } $1 == "iface" { nic = $2 }
+    $1 ~ /^(bridge[-_]ports|(bond[-_])?slaves|vlan[-_]raw[-_]device)$/ { $1 = ""; print file, nic $0 }' "$file"
+done
+for kind in /sys/class/net/*/bridge /sys/class/net/*/bonding; do
+  [ ! -d "$kind" ] || echo "$kind" | cut -d / -f 5 | sed '/^fwbr/d; s/^/- /'
+done`;
+
 /** `links`: the IP addresses of all nodes on each link. Policy rules may depend on the source, so each lookup names it. */
 const formatRoutes = (
   links: readonly (readonly string[])[],
@@ -67,6 +76,7 @@ export const listNetworkQuestions = (links: readonly (readonly string[])[]): Que
   Object.entries({
     nics: 'ip -o link show',
     configured: CONFIGURED,
+    stacks: STACKS,
     routes: formatRoutes(links),
     rules: 'ip rule show; ip -6 rule show 2>/dev/null; exit 0',
     neighbors: 'ip neighbor show',
@@ -104,14 +114,27 @@ function readConfigured(line: string): ConfiguredAddress {
   };
 }
 
+/** A list of ports may also be a keyword or a pattern (bridge-utils-interfaces(5)), which names no interface. */
+function readStack(line: string): Stack | [] {
+  const [file = '', device = '', ...ports] = visibleText(line).trim().split(/ +/);
+  if (ports.some((port) => /^(none|all|regex|glob)$/.test(port)) || (file !== '-' && ports.length === 0)) return [];
+  return { device, ports, file: file === '-' ? null : file };
+}
+
 /** `addresses`: those of the nodelist. Returns null when the host has not listed its NICs. */
 export function readNetwork(answers: Answers, addresses: readonly string[]): NetworkEvidence | null {
   const read = (name: string): string | null => textOf(answers, `network-${name}`);
   const linesOf = (name: string): string[] => (read(name) ?? '').split('\n').filter((line) => line.trim() !== '');
   const nics = linesOf('nics').flatMap((line) => {
-    const [, name, flags = ''] = /^\d+: ([^:@]+)\S* <([^>]*)>/.exec(line) ?? [];
+    const [, name, parent = null, flags = ''] = /^\d+: ([^:@]+)(?:@([^:]+))?\S* <([^>]*)>/.exec(line) ?? [];
     const has = (flag: string): boolean => flags.split(',').includes(flag);
-    const state = { isUp: has('UP'), hasCarrier: has('LOWER_UP'), master: field(line, 'master') };
+    const state = {
+      isUp: has('UP'),
+      hasCarrier: has('LOWER_UP'),
+      master: field(line, 'master'),
+      parent,
+      altNames: line.match(/(?<=\baltname )[^\s\\]+/g) ?? [],
+    };
     return name === undefined
       ? []
       : { name, mac: field(line, 'link/(?:ether|infiniband)'), mtu: Number(field(line, 'mtu')), ...state };
@@ -123,6 +146,7 @@ export function readNetwork(answers: Answers, addresses: readonly string[]): Net
     configured: linesOf('configured')
       .map(readConfigured)
       .filter(({ address }) => addresses.map(plainAddress).includes(address)),
+    stacks: linesOf('stacks').flatMap(readStack),
     routes: new Map(linesOf('routes').map(readRoute)),
     rules: linesOf('rules').map(visibleText),
     neighbors: linesOf('neighbors').map((line) => ({
