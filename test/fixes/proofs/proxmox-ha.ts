@@ -109,8 +109,14 @@ export const GUEST_IN_ERROR: PveProof = {
       `ha-manager set vm:101 --max_restart 0 --max_relocate 0 && echo 'lock: backup' >> ${CONF_101} && kill $(cat /run/qemu-server/101.pid)`,
     );
   },
-  byHand: async (rig) =>
-    void (await rig.run('hp1', `conf=$(grep -v ^lock: ${CONF_101}) && echo "$conf" > ${CONF_101}`)),
+  async byHand(rig) {
+    const findFailure = () => rig.listFaults().find(({ fault }) => fault === 'guest-failed');
+    await rig.waitForStatus(() => findFailure()?.quote !== undefined, 30_000);
+    const { cause, quote, remedy } = findFailure() ?? assert.fail();
+    assert.equal(cause, 'The start of vm:101 has failed on hp1.');
+    assert.deepEqual(quote, { node: 'hp1', tool: 'qmstart', text: 'TASK ERROR: VM is locked (backup)' });
+    await rig.run('hp1', /run "(.+)" on hp1/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text));
+  },
   verify: (rig) => assertManaged(rig, 101, 'hp1'),
 };
 

@@ -1,6 +1,7 @@
 /** Answers for each HA guest of Proxmox VE why it is not running, and where it would go if its node failed. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
+import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
 import { predictService, type Obstacle } from '../cluster/ha-recovery.ts';
@@ -26,6 +27,8 @@ interface Failure {
   readonly cause?: (guests: string, nodes: readonly string[]) => string;
   /** A guest in the error state has steps instead. */
   readonly remedy?: Remedy | string;
+  /** The task that has put the guest into the error state. */
+  readonly task?: FailedTask & { readonly node: string };
   /** Those whose faults may be the cause. */
   readonly nodes?: readonly string[];
 }
@@ -105,6 +108,18 @@ function explainWhileDisarmed({ changes, nodes }: Facts, { manager }: HaScene, i
   });
 }
 
+/** HA leaves the guest on the node of its last attempt. */
+function explainError(facts: Facts, { node, sid }: PlacedService, fate: Fate): Failure {
+  const failure = { fault: GUEST_FAILED, fate, reason: '', isCommon: true };
+  const task = valueOf(listLiveNodes(facts).find(({ name }) => name === node)?.observation.failedTasks)?.[sid];
+  if (task === undefined || node === null) return failure;
+  return {
+    ...failure,
+    cause: (guests) => `The ${task.operation} of ${guests} has failed on ${node}.`,
+    task: { ...task, node },
+  };
+}
+
 /** Null for a guest that the finding about frozen guests names. */
 function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
@@ -113,7 +128,7 @@ function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcom
   const isSeen = live.some(({ name, observation }) => name === service.node && observation.guests.state === 'known');
   if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') {
     const isDown = wanted === 'started' && isSeen && runner === undefined;
-    return { fault: GUEST_FAILED, fate: isDown ? 'down' : 'failing', reason: '', isCommon: true };
+    return explainError(facts, service, isDown ? 'down' : 'failing');
   }
   if (wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${wanted}".` };
   if (runner !== undefined) return { answer: 'yes', reason: `It is running on ${runner.name}.` };
@@ -251,8 +266,8 @@ function describeFault(fault: Fault, sids: readonly string[]): { summary: string
 function reportFailure(
   facts: Facts,
   ha: HaScene,
-  { cause, fault, isCommon = false, nodes = [], reason, remedy }: Failure,
-  services: readonly (PlacedService & { readonly fate: Fate })[],
+  { cause, fault, isCommon = false, nodes = [], reason, remedy, task }: Failure,
+  services: readonly (PlacedService & Pick<Failure, 'fate' | 'task'>)[],
 ): Finding {
   const sids = services.map(({ sid }) => sid);
   const owners = [...new Set(services.flatMap(({ node }) => node ?? []))];
@@ -262,8 +277,11 @@ function reportFailure(
     text: `ha-manager: service ${sid} (${node ?? '---'}, ${state ?? 'queued'})`,
   }));
   const logs = listLiveNodes(facts)
-    .filter(({ name }) => fault === GUEST_FAILED && owners.includes(name))
+    .filter(({ name }) => fault === GUEST_FAILED && task === undefined && owners.includes(name))
     .flatMap((node) => quoteLog(node, 'pve-ha-lrm'));
+  const tasks = services
+    .slice(0, MAX_NAMES)
+    .flatMap(({ task: own }) => (own === undefined ? [] : { node: own.node, text: `Task ${own.upid} ${own.text}` }));
   return reportFault(fault, {
     message: `${sentence}.`,
     detail: sids.length > 1 && !isCommon ? `For each: ${reason}` : reason,
@@ -274,11 +292,12 @@ function reportFailure(
     workloads: services.flatMap(({ fate, node, sid }) =>
       withFate([sid], fate, fate === 'awaits-fencing' && node !== null ? [node] : undefined),
     ),
-    evidence: [...evidence, ...logs],
+    ...(task && { quote: { node: task.node, tool: task.tool, text: task.text } }),
+    evidence: [...evidence, ...tasks, ...logs],
     remedy:
       typeof remedy === 'string'
         ? { text: remedy, command: 'ha-manager status' }
-        : (remedy ?? retryGuests(facts, ha, services)),
+        : (remedy ?? retryGuests(facts, ha, services, task?.text)),
   });
 }
 
@@ -293,16 +312,21 @@ function collect(
     const outcome = explain(service);
     return outcome === null ? [] : { outcome, service };
   });
-  const keyOf = ({ outcome }: (typeof outcomes)[number]): string =>
+  // One storage that is offline fails many guests, with errors that differ only in their IDs.
+  const toPattern = ({ task }: Failure, sid: string) =>
+    task && [task.node, task.operation, task.text.replaceAll(sid.slice('vm:'.length), '')];
+  const keyOf = ({ outcome, service }: (typeof outcomes)[number]): string =>
     'fault' in outcome
-      ? JSON.stringify([outcome.fault.id, outcome.reason, outcome.remedy])
+      ? JSON.stringify([outcome.fault.id, outcome.reason, outcome.remedy, toPattern(outcome, service.sid)])
       : `${outcome.answer} ${outcome.reason}`;
   return [...Map.groupBy(outcomes, keyOf).values()].flatMap((same): ReturnType<Probe> => {
     const sids = same.map(({ service }) => service.sid);
     const outcome = same[0]?.outcome;
     if (outcome === undefined) return [];
     if ('answer' in outcome) return answerFor(check, outcome.answer, sids, outcome.reason);
-    const failed = same.flatMap(({ outcome: own, service }) => ('fault' in own ? { ...service, fate: own.fate } : []));
+    const failed = same.flatMap(({ outcome: own, service }) =>
+      'fault' in own ? { ...service, fate: own.fate, ...(own.task && { task: own.task }) } : [],
+    );
     return [reportFailure(facts, ha, outcome, failed)];
   });
 }

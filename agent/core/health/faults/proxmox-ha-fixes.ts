@@ -178,10 +178,18 @@ function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[]
   ];
 }
 
+/** `error`: that of the task, if it is known. A backup or snapshot that is interrupted leaves its lock (check_lock in AbstractConfig.pm). */
+function adviseOnError(services: readonly PlacedService[], error: string | undefined): string {
+  if (error === undefined) return 'Find the cause in the log of pve-ha-lrm or in the task log, and correct it.';
+  const [, kind, lock] = /\b(VM|CT) is locked \(([\w-]+)\)/.exec(error) ?? [];
+  if (lock === undefined) return 'Correct the cause of this error.';
+  const commands = services.map(({ sid }) => `"${kind === 'VM' ? 'qm' : 'pct'} unlock ${sid.slice('vm:'.length)}"`);
+  return `If the task that set the lock "${lock}" is no longer running, run ${listed(commands)} on ${services[0]?.node}.`;
+}
+
 /** Without a manager the guests would stay disabled. On a node that is only cut off they may still run, with the watchdog closed. */
-export function retryGuests(facts: Facts, ha: HaScene, services: readonly PlacedService[]): Remedy {
-  const text =
-    'Find the cause in the log of pve-ha-lrm or in the task log, and correct it. HA does not try again by itself.';
+export function retryGuests(facts: Facts, ha: HaScene, services: readonly PlacedService[], error?: string): Remedy {
+  const text = `${adviseOnError(services, error)} HA does not try again by itself.`;
   const away = services.flatMap(({ node }) =>
     node === null || facts.nodes.some(({ name, state }) => name === node && state === 'member') ? [] : node,
   );

@@ -17,7 +17,7 @@ export const GUEST_FAILED: Fault = {
   during: 'never',
   explanation: 'The HA of Proxmox VE could not start or stop a guest, and has put it into the error state.',
   fixSummary:
-    "Find the cause in the guest's task log, and correct it. *Repair…* then disables the guest in HA and requests its former state again, which clears the error.",
+    "Correct the cause, which the finding quotes from the guest's task log. *Repair…* then disables the guest in HA and requests its former state again, which clears the error.",
 };
 
 export const GUEST_DOWN: Fault = {

@@ -3,6 +3,7 @@ import type { Transfers } from '../../conf/datacenter.ts';
 import type { HostNames } from '../../tool-output/host-names.ts';
 import type { PeerLogin } from '../../tool-output/peer-logins.ts';
 import type { PmxcfsView } from '../../tool-output/proxmox-members.ts';
+import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { SshServer } from '../../tool-output/ssh-server.ts';
 import type { HaRules, Ties } from './ha-rules.ts';
 
@@ -19,6 +20,8 @@ export interface OutcomeValues {
   readonly haStarts: readonly string[];
   /** The node that has the configuration of each guest. */
   readonly guestOwners: Readonly<Record<string, string>>;
+  /** By the ID of a guest in the error state of HA. It is collected only once there is such a guest. */
+  readonly failedTasks: Readonly<Record<string, FailedTask>>;
   readonly transfers: Transfers;
   readonly peerLogins: readonly PeerLogin[];
   readonly sshServer: SshServer;

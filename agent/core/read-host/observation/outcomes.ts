@@ -18,7 +18,10 @@ import {
   readPmxcfsView,
   readGuestOwners,
 } from '../../tool-output/proxmox-members.ts';
+import { FAILED_TASKS_SHELL, listAskedGuests, readFailedTasks } from '../../tool-output/proxmox-tasks.ts';
+import { textOf } from '../../tool-output/sections.ts';
 import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts';
+import type { ScheduledQuestion } from './pacemaker-questions.ts';
 import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
@@ -62,6 +65,17 @@ function logInterval(last: Observation): number {
   const hasGivenUp = status !== null && valueOf(givenUp)?.includes(status.localNode) === true;
   return hasGivenUp || status?.quorum.quorate === false || valueOf(pmxcfs)?.hangs === true ? 30 : 600;
 }
+
+/** HA starts no task for a guest in the error state. So the answer holds until other guests are in that state, or none. */
+const areFailedTasksDue: ScheduledQuestion['isDue'] = ({ answers, last, nowMs }) => {
+  const services = valueOf(last?.proxmoxHa)?.manager?.services;
+  if (services === undefined) return false;
+  const failed = services.flatMap(({ sid, state }) => (state === 'error' ? sid : []));
+  const asked = listAskedGuests(textOf(answers, 'failed-task-log') ?? '');
+  const ageS = (nowMs - (answers.get('failed-task-log')?.atMs ?? -Infinity)) / 1000;
+  // A guest may also fail again between two readings of the HA status.
+  return failed.toSorted().join() === asked.toSorted().join() ? failed.length > 0 && ageS >= 60 : ageS >= 5;
+};
 
 /** The other lines may have the password of a proxy. */
 const TRANSFERS_SHELL = `[ -e /etc/pve/datacenter.cfg ] || exit 0
@@ -108,6 +122,14 @@ export const OUTCOME_QUESTIONS = [
   { ...COSTLY, name: 'ssh-server', command: SSH_SERVER_SHELL, after: ['files', 'services'], needs: 'proxmox' },
   // The capture filters the sections whose names end in "log" once more.
   { ...COSTLY, name: 'unit-log', command: UNIT_LOGS_SHELL, after: ['services'], everyS: logInterval, seconds: 30 },
+  {
+    ...COSTLY,
+    name: 'failed-task-log',
+    command: FAILED_TASKS_SHELL,
+    after: [],
+    needs: 'pmxcfs',
+    isDue: areFailedTasksDue,
+  },
 ] as const;
 
 const listStarts = (status: string): string[] =>
@@ -138,5 +160,6 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     sshServer: read('ssh-server', readSshServer),
     hostNames: read('host-names', readHostNames),
     unitLogs: read('unit-log', readUnitLogs),
+    failedTasks: read('failed-task-log', readFailedTasks),
   };
 }

@@ -1,5 +1,6 @@
 /** Reads the last log lines of the cluster services that are stopped, and of those that a node which is out depends on. Pure. */
 import { withoutSecrets } from '../../incidents/lines/secrets.ts';
+import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
 import { NO_FILE } from '../../tool-output/sections.ts';
 
 const UNITS =
@@ -7,7 +8,6 @@ const UNITS =
 
 /** Fence agents and resource agents log below pacemaker.service, and their output may have passwords. */
 const PACEMAKER_PROGRAMS = '-t systemd -t pacemakerd';
-const SECRETS = 'passw|passphrase|pwd|secret|credential|token=|key *[=:]|://[^ ]*@| -p |[A-Za-z0-9+/]{38}';
 /** These lines of systemd would displace the error of a service that it has restarted several times. */
 const NOISE = ': (Scheduled restart job|Consumed .* CPU time)';
 
@@ -26,7 +26,7 @@ for unit in ${UNITS}; do
   [ -e "/usr/lib/systemd/system/$unit.service" ] || [ -e "/etc/systemd/system/$unit.service" ] || continue
   case " $troubled " in *" $unit "*) ;; *) [ ! -L "/run/systemd/units/invocation:$unit.service" ] || continue ;; esac
   if [ "$unit" = pacemaker ]; then set -- ${PACEMAKER_PROGRAMS}; else set --; fi
-  timeout -k 1 2 journalctl -q -b -u "$unit" "$@" -n 40 -o cat | grep -aviE '${SECRETS}|${NOISE}' | tac | awk '!seen[$0]++ && ++n <= 8' | tac | cut -c 1-240 | sed "s/^/$unit /"
+  timeout -k 1 2 journalctl -q -b -u "$unit" "$@" -n 40 -o cat | grep -aviE '${SECRET_LINES}|${NOISE}' | tac | awk '!seen[$0]++ && ++n <= 8' | tac | cut -c 1-240 | sed "s/^/$unit /"
 done 2>/dev/null
 exit 0`;
 

@@ -13,6 +13,7 @@ WAITING = 'wait_for_agent_lock'
 MAX_IDLE_S = 600
 WORKER_WAIT_S = 8
 GIVE_UP_S = 90
+TASKS = '/var/log/pve/tasks'
 
 
 def is_running(vmid):
@@ -23,9 +24,22 @@ def is_running(vmid):
         return False
 
 
-def run_qm(*arguments):
-    log(f"qm {' '.join(arguments)}")
-    subprocess.run(['qm', *arguments], stdin=subprocess.DEVNULL, env={**os.environ, 'PVE_CALLER': 'ha'})
+def run_qm(command, vmid, *options):
+    """Leaves the log of a task, and its line in the index (fork_worker in RESTEnvironment.pm)."""
+    log(f"qm {' '.join([command, vmid, *options])}")
+    upid = f'UPID:{NODE}:{os.getpid():08X}:{int(time.monotonic() * 100):08X}:{int(time.time()):08X}:qm{command}:{vmid}:root@pam:'
+    environment = {**os.environ, 'PVE_CALLER': 'ha'}
+    done = subprocess.run(['qm', command, vmid, *options], stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, env=environment)
+    status = 'OK' if done.returncode == 0 else (done.stderr.strip().splitlines() or ['unexpected status'])[-1]
+    if status != 'OK':
+        log(status)
+    folder = f"{TASKS}/{upid.split(':')[4][-1]}"
+    with log_errors():
+        os.makedirs(folder, exist_ok=True)
+        with open(f'{folder}/{upid}', 'w') as file:
+            file.write(f"task started by HA resource agent\nTASK {'OK' if status == 'OK' else f'ERROR: {status}'}\n")
+        with open(f'{TASKS}/index', 'a') as file:
+            file.write(f'{upid} {int(time.time()):08X} {status}\n')
 
 
 def carry_out(vmid, state, target):

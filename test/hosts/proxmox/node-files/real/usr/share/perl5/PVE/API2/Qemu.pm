@@ -9,7 +9,12 @@ use PVE::Tools;
 
 sub run_task {
     my ($command, $vmid, @arguments) = @_;
-    my $work = sub { PVE::Tools::run_command(['env', 'PVE_CALLER=ha', '/usr/sbin/qm', $command, $vmid, @arguments]) };
+    # The real task dies with the error itself, and not with the exit code of a command.
+    my $work = sub {
+        my $error = 'unknown error';
+        my @command = ('env', 'PVE_CALLER=ha', '/usr/sbin/qm', $command, $vmid, @arguments);
+        die "$error\n" if PVE::Tools::run_command(\@command, errfunc => sub { $error = shift }, noerr => 1);
+    };
     return PVE::RPCEnvironment::get()->fork_worker("qm$command", $vmid, 'root@pam', $work);
 }
 
