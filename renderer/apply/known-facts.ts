@@ -2,7 +2,6 @@
 import { dialectOfEngine } from '../../agent/core/conf/engines.ts';
 import type { ConfFacts, KnownMember } from '../../agent/core/conf/facts.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
-import { isCutOff } from '../words/health-words.ts';
 
 /** Leaves out the latencies and times. They change with every snapshot, and each change would validate the draft again. */
 const toKnownMember = (member: ClusterMember): KnownMember => ({
@@ -10,7 +9,7 @@ const toKnownMember = (member: ClusterMember): KnownMember => ({
   name: member.name,
   votes: member.votes,
   state: member.state,
-  ...(isCutOff(member) && { isCutOff: true }),
+  ...(member.status.state === 'cut-off' && { isCutOff: true }),
   ...(member.offMark?.isOff === true && { isOff: true }),
   guests: member.guests,
   links: member.links.map(({ link, peers }) => ({

@@ -2,7 +2,7 @@
 import { useNow } from '../design/environment.ts';
 import { duration } from '../words/time.ts';
 
-/** Says how long a node is down; only these words change every second. `label`: `Down` or `Cut off`, unless that stands beside it. */
+/** Says how long a node is out; only these words change every second. `label`: `Offline` or `Cut off`, unless that stands beside it. */
 const { sinceMs, label = '' } = defineProps<{ sinceMs: number; label?: string }>();
 const now = useNow();
 </script>

@@ -32,7 +32,11 @@ const isChip = computed(() => rows === null);
 const isDown = computed(() => node.status === 'offline' || node.status === 'failed');
 /** It runs, but in a partition without quorum or in a split brain. */
 const isApart = computed(() => node.partition?.isSound === false);
-const isDegraded = computed(() => node.linksDown.length > 0 || node.problem !== null);
+const hasLinkFault = computed(() => node.linksDown.length + (node.linksSuspect?.length ?? 0) > 0);
+const isDegraded = computed(() => hasLinkFault.value || node.problem !== null);
+/** A file and a log have no states of ports. */
+const works = (link: number): boolean =>
+  node.linksUp?.includes(link) ?? (!isDown.value && node.status !== 'off' && !node.linksDown.includes(link));
 /** Most nodes have one vote, so a chip shows only the exceptions. */
 const badge = computed(() => {
   const { mark, status, votes, votesBefore } = node;
@@ -58,7 +62,7 @@ const badge = computed(() => {
     <button
       type="button"
       class="face"
-      :class="[node.status, node.problem, { removed: node.mark === 'removed', degraded: node.linksDown.length > 0 }]"
+      :class="[node.status, node.problem, { removed: node.mark === 'removed', degraded: hasLinkFault }]"
       :aria-pressed="selected || node.status === 'failed'"
       :aria-description="node.details"
       :tabindex="isTabStop ? 0 : -1"
@@ -76,11 +80,7 @@ const badge = computed(() => {
           <TriangleAlert v-else-if="node.problem === 'warning'" class="icon-12 sign" aria-label="has a warning" />
         </span>
         <span v-for="{ link, address, isActive } in rows" :key="link" class="address" :data-field="`link ${link}`">
-          <LinkNumber
-            :link="link"
-            :is-active="isActive && !isDown && node.status !== 'off'"
-            :is-down="node.linksDown.includes(link)"
-          />
+          <LinkNumber :link="link" :is-active="isActive && works(link)" :is-down="node.linksDown.includes(link)" />
           <span class="truncate" :class="{ lost: node.linksDown.includes(link) }">{{ address || 'no address' }}</span>
           <span v-if="more > 0" class="more">+{{ more }}</span>
         </span>

@@ -8,7 +8,7 @@ type Reports = Pick<ClusterView, 'islands' | 'members' | 'reportedBy' | 'topolog
 export function listPartitions({ islands, members, reportedBy }: Reports): (readonly number[])[] {
   if (reportedBy === null) return [];
   if (islands.length > 1) return islands.map(({ nodeIds }) => nodeIds);
-  const online = members.filter(({ down, state }) => state === 'member' && down === null);
+  const online = members.filter(({ status }) => !status.isOut);
   return online.length === 0 ? [] : [online.map(({ nodeId }) => nodeId)];
 }
 

@@ -1,10 +1,11 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
-import type { ClusterMember, ClusterView, LinkStatus, MemberDown, ShownReport } from '../../electron/host/api.ts';
+import { NODE_STATES, type NodeStatus } from '../../agent/core/health/cluster/node-state.ts';
+import { capitalize } from '../../agent/core/typography.ts';
+import type { ClusterMember, ClusterView, LinkStatus, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { linkNames, linksToBlame, wholeBreaks, type BrokenPair } from '../words/member-links.ts';
+import { linkNames, listLinks, type BrokenPair } from '../words/member-links.ts';
 import { namesOnCards } from './short-names.ts';
 import { sentence } from '../words/health-words.ts';
-import { standbyWords } from '../words/standby-words.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
 export interface NodeFacts {
@@ -20,11 +21,11 @@ export interface NodeFacts {
   readonly tone: Tone;
   /** One or two words. */
   readonly label: string;
-  /** A sentence. For a node that is down it follows `Down for 2 min.` */
+  /** A sentence. For a node that is out it follows `Offline for 2 min.` */
   readonly words: string;
   /** The same for a card, which leaves the reason to the details of the node. */
   readonly brief: string;
-  /** When the node went down, or its standby began before that; null when it is not down, or the time is unknown. */
+  /** When the node left the cluster, or its standby began before that; null when it is not out, or the time is unknown. */
   readonly downSinceMs: number | null;
   /** It is off on purpose. */
   readonly isOff: boolean;
@@ -49,28 +50,27 @@ export function nodeFacts(
 ): NodeFacts[] {
   const cardNames = namesOnCards(cluster.members.map(({ name }) => name));
   const latencies = fastest(cluster.links);
-  const ring = cluster.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
-  const blamed = linksToBlame(ring, broken);
-  const whole = wholeBreaks(ring, broken);
-  /** Says "Link 1 to pve2 is down" while the link still reaches other nodes, and "Link 1 is down" only when it reaches none. */
-  const describeLinks = (nodeId: number, links: readonly number[]): string | null => {
-    if (links.length === 0) return null;
+  /** Says "Link 1 is down" only of the port that is faulty, and "Link 1 to pve2 is down" while either end may be. */
+  const describeLinks = (member: ClusterMember): string | null => {
+    const isDown = (links: readonly number[], towards = ''): string =>
+      sentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
+    const [down, suspect] = [listLinks(member, 'down'), listLinks(member, 'suspect')];
+    if (down.length > 0) return isDown(down);
+    if (suspect.length === 0) return null;
     const peers = cluster.members.filter((peer) =>
       broken.some(
         (pair) =>
-          peer.nodeId !== nodeId &&
-          [nodeId, peer.nodeId].every((end) => pair.nodes.includes(end)) &&
-          pair.links.some((link) => links.includes(link)),
+          peer !== member &&
+          [member.nodeId, peer.nodeId].every((end) => pair.nodes.includes(end)) &&
+          pair.links.some((link) => suspect.includes(link)),
       ),
     );
-    const isWhole = links.every((link) => whole.get(nodeId)?.includes(link));
-    const towards = isWhole ? '' : ` to ${peers.length === 1 ? peers[0]?.name : `${peers.length} nodes`}`;
-    return sentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
+    return isDown(suspect, ` to ${peers.length === 1 ? peers[0]?.name : `${peers.length || 'other'} nodes`}`);
   };
   return cluster.members.map((member) => {
-    const { nodeId, name, votes, state, addresses, guests, trouble, down, hostId } = member;
+    const { nodeId, name, votes, state, addresses, guests, trouble, status, hostId } = member;
     const { load = null } = reportOf(hostId) ?? {};
-    const links = blamed.get(nodeId) ?? [];
+    const links = listLinks(member, 'down', 'suspect');
     return {
       nodeId,
       ...cardNames(name),
@@ -78,12 +78,9 @@ export function nodeFacts(
       state,
       guests,
       address: addresses[0]?.address ?? '',
-      ...stateOf(member, cluster, describeLinks(nodeId, links)),
-      downSinceMs:
-        down === null || down.role === 'unknown' || member.offMark?.isOff
-          ? null
-          : (member.maintenanceMs ?? down.sinceMs),
-      isOff: member.offMark?.isOff === true,
+      ...stateOf(member, cluster, describeLinks(member)),
+      downSinceMs: status.sinceMs === undefined ? null : (member.maintenanceMs ?? status.sinceMs),
+      isOff: status.state === 'off',
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
       latencyUs: latencies.get(nodeId) ?? null,
@@ -102,57 +99,33 @@ function fastest(links: readonly LinkStatus[]): Map<number, number> {
   return found;
 }
 
-const ROLE_LABELS = {
-  wiped: 'Not configured',
-  standalone: 'Standalone',
-  'other-cluster': 'Other cluster',
-  unknown: 'Unknown',
-};
-
-/** `Cut off`: the node runs, but the other nodes cannot reach it. */
-function describeDown({ role, ssh }: MemberDown, trouble: ClusterMember['trouble']): readonly [Tone, string] {
-  if (role !== undefined) return [role === 'unknown' ? 'quiet' : 'bad', ROLE_LABELS[role]];
-  return ['bad', !ssh ? 'Down' : trouble?.part === 'engine' ? 'Engine down' : 'Cut off'];
+/** The badge beside the name of a node. */
+export function describeStatus({ state }: NodeStatus): { tone: Tone; words: string } {
+  const { isFailure, title } = NODE_STATES[state];
+  return { tone: isFailure ? 'bad' : state === 'online' ? 'good' : 'quiet', words: title };
 }
 
-/** The most important fact about a node. */
+/** The label is the state of the node. The tone and the words are those of its most important fact. */
 function stateOf(
-  { changing, down, trouble, machineFault, runningVersion, maintenanceMs, offMark }: ClusterMember,
-  cluster: ClusterView,
+  { changing, findings, trouble, machineFault, runningVersion, status }: ClusterMember,
+  { configVersion }: ClusterView,
   linkFault: string | null,
 ): Pick<NodeFacts, 'tone' | 'label' | 'words' | 'brief'> {
-  const { configVersion, reportedBy } = cluster;
-  const standby = standbyWords(cluster);
-  const fact = (tone: Tone, label: string, words: string, brief = words) => ({ tone, label, words, brief });
-  // Without any connection the last known state says nothing about a node.
-  if (reportedBy === null && down === null)
-    return fact('quiet', 'Unknown', 'The node is not responding.', 'Not responding');
-  // The app is changing this node now, for instance while it joins. That it is away is no fault.
-  if (changing !== undefined && (down !== null || trouble !== null))
-    return fact('quiet', 'Changing', sentence(changing));
-  if (offMark?.isOff) return fact('quiet', 'Off', 'The node is off on purpose.', 'Off on purpose');
-  if (down !== null) {
-    const [tone, label] = maintenanceMs === null ? describeDown(down, trouble) : (['quiet', standby.label] as const);
-    return fact(tone, label, sentence(down.why), sentence(label));
-  }
-  if (trouble !== null) {
-    return trouble.part === 'files'
-      ? fact('bad', '/etc/pve down', '/etc/pve is not working.')
-      : fact('bad', 'Engine down', 'The engine is down.');
-  }
+  const { tone: own, words: label } = describeStatus(status);
+  const fact = (tone: Tone, words: string, brief = words) => ({ tone, label, words, brief });
+  const phrase = capitalize(NODE_STATES[status.state].phrase);
+  if (status.state === 'changing' && changing !== undefined) return fact(own, sentence(changing));
+  if (status.state === 'off') return fact(own, 'The node is off on purpose.', phrase);
+  if (status.why !== undefined) return fact(own, status.why, sentence(label));
+  if (trouble !== null) return fact('bad', '/etc/pve is not working.');
   if (runningVersion !== null && runningVersion !== configVersion) {
     const words = `This node is running configuration version ${runningVersion}. The other nodes are running version ${configVersion}.`;
-    return fact('warn', 'Version mismatch', words, `Configuration ${runningVersion}, not ${configVersion}`);
+    return fact('warn', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
-  if (linkFault !== null) return fact('warn', 'Link down', linkFault);
-  if (machineFault !== undefined)
-    return fact('warn', 'Attention', sentence(machineFault), sentence(causeIn(machineFault)));
-  if (maintenanceMs !== null) return fact('quiet', standby.label, `In ${standby.name}`);
-  return fact('good', 'Online', 'Online');
+  if (linkFault !== null) return fact('warn', linkFault);
+  if (machineFault !== undefined) return fact('warn', sentence(machineFault), findings?.[0]?.lead);
+  return fact(own, phrase);
 }
-
-/** Cuts the details and the step that helps, because a card has no room for them. */
-const causeIn = (why: string): string => why.replace(/[:;] .*$/s, '');
 
 /** The new facts, but the former object where nothing has changed, so that Vue leaves its component alone. */
 export function keepSame(former: readonly NodeFacts[], fresh: readonly NodeFacts[]): readonly NodeFacts[] {
@@ -192,18 +165,4 @@ export function matching(nodes: readonly NodeFacts[], search: string): readonly 
         const text = `${name} ${address} ${label} ${words}`.toLowerCase();
         return wanted.every((word) => text.includes(word));
       });
-}
-
-/** The badge beside the name of a node. */
-export function ringStateOf(
-  { down, maintenanceMs, offMark, state, trouble }: ClusterMember,
-  cluster: ClusterView,
-): { tone: Tone; words: string } {
-  if (offMark?.isOff) return { tone: 'quiet', words: 'Off' };
-  if (maintenanceMs !== null) return { tone: 'quiet', words: standbyWords(cluster).label };
-  if (down !== null) {
-    const [tone, words] = describeDown(down, trouble);
-    return { tone, words };
-  }
-  return { tone: state === 'member' ? 'good' : 'quiet', words: state === 'member' ? 'Online' : 'Offline' };
 }

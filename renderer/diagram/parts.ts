@@ -13,8 +13,12 @@ export interface NodeState {
   /** `failed`: in What if. `joining`: a host that is not a node yet. `unknown`: nothing tells its state. */
   readonly status: 'online' | 'offline' | 'off' | 'failed' | 'joining' | 'unknown';
   readonly problem: 'error' | 'warning' | null;
-  /** Its links that are down now. */
+  /** The links on which its own port is faulty. */
   readonly linksDown: readonly number[];
+  /** The links on which a path from it is down, and either end may be faulty. */
+  readonly linksSuspect?: readonly number[];
+  /** The links on which its port is known to work. Missing in a simulation and for a log. */
+  readonly linksUp?: readonly number[] | undefined;
   /** The full name, the state and every address, one fact on each line. */
   readonly details: string;
   /** It replaces the votes and the status on the edge of a card. */

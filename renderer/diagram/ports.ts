@@ -8,11 +8,11 @@ export type PathState = 'up' | 'down' | 'idle' | 'planned';
 export interface Port {
   readonly place: number;
   readonly link: number;
-  /** `active`: it is up, and carries the traffic. `partial`: it reaches only some nodes. `missing`: the node has no address on the link. */
+  /** `active`: it is up, and carries the traffic. `partial`: a path from it is down, at either end. `missing`: the node has no address on the link. */
   readonly state: PathState | 'active' | 'partial' | 'missing';
 }
 
-type PortNode = Pick<NodeState, 'addresses' | 'linksDown' | 'mark' | 'status'>;
+type PortNode = Pick<NodeState, 'addresses' | 'linksDown' | 'linksSuspect' | 'linksUp' | 'mark' | 'status'>;
 type PortLink = Pick<LinkState, 'fault' | 'link' | 'mark' | 'priority' | 'role'>;
 
 /** `stateOf` tells the state of a link between two running nodes. */
@@ -32,14 +32,14 @@ export function listPorts(
     if (node.status === 'joining') return 'planned';
     if (mark === 'removed' || node.mark === 'removed') return 'idle';
     if (knowsAddresses && !node.addresses.some((entry) => entry.link === link)) return 'missing';
+    if (node.status !== 'failed' && node.linksDown.includes(link)) return 'down';
     if (!running.includes(place)) return 'idle';
     if (fault === 'failed') return 'down';
     if (stateOf(place, place, link) === 'planned') return 'planned';
     const peers = running.length === 1 ? running : running.filter((peer) => peer !== place);
-    const has = (state: PathState): boolean => peers.some((peer) => stateOf(place, peer, link) === state);
-    // A node that has lost a link breaks a path at every other node too, which is not their fault.
-    if (node.linksDown.includes(link) && has('down')) return has('up') ? 'partial' : 'down';
-    if (!has('up')) return 'idle';
+    if (node.linksSuspect?.includes(link) === true) return 'partial';
+    // A port may work without any traffic, when it reaches only the nodes of another partition.
+    if (!peers.some((peer) => stateOf(place, peer, link) === 'up')) return node.linksUp?.includes(link) ? 'up' : 'idle';
     const isChosen = (peer: number): boolean =>
       preferred.find((other) => stateOf(place, peer, other.link) === 'up')?.link === link;
     return role === 'active' || (role === 'partly active' && peers.some(isChosen)) ? 'active' : 'up';

@@ -8,7 +8,7 @@ export function nodesByRoom(
   reportOf: (hostId: string | null) => Pick<ShownReport, 'load'> | null,
 ): NodeRoom[] {
   const present = (cluster?.members ?? []).filter(
-    ({ down, maintenanceMs, state }) => state === 'member' && down === null && maintenanceMs === null,
+    ({ maintenanceMs, status }) => !status.isOut && maintenanceMs === null,
   );
   return present
     .map(({ hostId, name: node }) => {

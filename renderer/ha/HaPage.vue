@@ -4,6 +4,8 @@ import { computed, ref } from 'vue';
 import type { ClusterView, HaResource, HaRule, HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { PAGE_ASKS_AGAIN } from '../connection/freshness.ts';
+import { describeStatus } from '../diagram/node-facts.ts';
+import type { Tone } from '../words/host-words.ts';
 import { useGuests } from '../stores/guests.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
@@ -126,9 +128,18 @@ const nodeStateLabels = computed(() => ({
   pending: 'Starting',
   standby: standbyWords(cluster).label,
   maintenance: disarming.value.nodeState,
-  offline: 'Offline',
-  unclean: 'Failed, awaiting fencing',
+  offline: 'HA stopped',
+  unclean: 'Awaiting fencing',
 }));
+
+/** HA knows more than the membership only about its own services, and about a fencing that it waits for. */
+function describeNode(node: HaView['nodes'][number]): { state: string; tone: Tone } {
+  const status = cluster.members.find(({ name }) => name === node.name)?.status;
+  if (status?.isOut !== true)
+    return { state: node.isOutside ? 'Not in HA' : nodeStateLabels.value[node.state], tone: nodeTone(node) };
+  const { tone, words } = describeStatus(status);
+  return node.state === 'unclean' ? { state: `${words}, awaiting fencing`, tone: 'bad' } : { state: words, tone };
+}
 
 const FENCING_NAMES = { none: 'None', watchdog: 'Watchdogs', devices: 'Fence devices' };
 
@@ -224,13 +235,7 @@ const RESET_WORDS = {
     <aside class="side side-column">
       <section>
         <h2>Nodes</h2>
-        <NameWithState
-          v-for="node in state.nodes"
-          :key="node.name"
-          :name="node.name"
-          :state="node.isOutside ? 'Not in HA' : nodeStateLabels[node.state]"
-          :tone="nodeTone(node)"
-        />
+        <NameWithState v-for="node in state.nodes" :key="node.name" :name="node.name" v-bind="describeNode(node)" />
       </section>
       <section>
         <h2>Fencing</h2>

@@ -9,7 +9,7 @@ import FindingList from '../health/FindingList.vue';
 import RemedyButtons from '../health/RemedyButtons.vue';
 import { SPAN_CHOICES, type Span } from '../link-history/graphs.ts';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
-import { ringStateOf } from '../diagram/node-facts.ts';
+import { describeStatus } from '../diagram/node-facts.ts';
 import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import NodeIncidents from '../timeline/NodeIncidents.vue';
@@ -33,7 +33,7 @@ const { cluster, member } = defineProps<{ cluster: ClusterView; member: ClusterM
 const fleet = useFleet();
 const host = computed(() => fleet.host(member.hostId));
 const isConnected = computed(() => host.value?.connection.kind === 'connected');
-const state = computed(() => ringStateOf(member, cluster));
+const state = computed(() => describeStatus(member.status));
 const span = ref<Span>('day');
 
 const isReal = computed(() => cluster.capabilities.realMachines);

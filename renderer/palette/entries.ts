@@ -1,6 +1,7 @@
 /** Everything that the palette finds: things that can be opened, and the actions of the menus. */
 import { Circle, CircleAlert, FileText, Link, ListChecks, Monitor, Network, Server, Zap } from '@lucide/vue';
 import type { Component } from 'vue';
+import { NODE_STATES } from '../../agent/core/health/cluster/node-state.ts';
 import type { ClusterMember, ClusterView, HostView, OperationView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
 import { appEntries } from './app-menu.ts';
@@ -162,25 +163,22 @@ const timelineViews = (): Entry[] =>
 const addressesOf = ({ addresses }: ClusterMember): string => addresses.map(({ address }) => address).join(' ');
 
 function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean, isShown: boolean): Entry {
-  const { name, nodeId, state, down } = member;
+  const { name, nodeId, status } = member;
   const place = several ? `${cluster.name} · ` : '';
-  const isOff = member.offMark?.isOff === true;
-  const isDown = state !== 'member' && !isOff;
+  const { isFailure, title } = NODE_STATES[status.state];
   return {
     id: `node:${cluster.id}/${nodeId}`,
     group: 'Nodes',
     text: name,
     bonus: BONUS.Nodes + (isShown ? 3 : 0),
-    icon: isDown ? CircleAlert : Circle,
-    also: `${addressesOf(member)} ${cluster.name} node ${nodeId}${isDown ? ' down' : ''}`,
+    icon: isFailure ? CircleAlert : Circle,
+    also: `${addressesOf(member)} ${cluster.name} node ${nodeId}${status.state === 'online' ? '' : ` ${title}`}`,
     detail:
       place +
-      (isDown
-        ? `Down${down === null ? '' : `: ${down.why}`}`
-        : isOff
-          ? 'Off on purpose'
-          : member.addresses.map(({ address }) => address).join(', ')),
-    ...(isDown && { tone: 'bad' }),
+      (status.state === 'online'
+        ? member.addresses.map(({ address }) => address).join(', ')
+        : `${title}${status.why === undefined ? '' : `: ${status.why}`}`),
+    ...(isFailure && { tone: 'bad' }),
     run: () => goTo({ screen: 'topology', rest: name, cluster: cluster.id }),
   };
 }

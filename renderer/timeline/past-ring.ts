@@ -1,8 +1,9 @@
 /** Turns the state of a ring in an incident into the parts of the diagram. Pure. */
+import { locateFaults, type PortState } from '../../agent/core/health/cluster/port-state.ts';
 import type { RingState } from '../../electron/host/api.ts';
 import type { LinkState, NodeState } from '../diagram/parts.ts';
 import { listPorts, type Port } from '../diagram/ports.ts';
-import { linkNames, linksToBlame } from '../words/member-links.ts';
+import { linkNames } from '../words/member-links.ts';
 
 export interface PastRing {
   /** In ring order. Their keys are their names, because saved logs may lack the ids. */
@@ -20,13 +21,20 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
     .map(({ from, link, to }) => ({ link, ends: [names.indexOf(from), names.indexOf(to)] }))
     .filter(({ ends }) => ends.every((end) => live.has(end)))
     .map(({ ends, link }) => ({ link, nodes: [Math.min(...ends), Math.max(...ends)] as const }));
-  const broken = [...Map.groupBy(down, ({ nodes }) => nodes.join()).values()].flatMap((same) =>
-    same.slice(0, 1).map(({ nodes }) => ({ nodes, links: [...new Set(same.map(({ link }) => link))].sort() })),
-  );
-  const blamed = linksToBlame([...live], broken);
+  const failed = [...Map.groupBy(down, ({ link }) => link)].sort(([a], [b]) => a - b);
+  const located = failed.map(([link, pairs]) => {
+    const ends = [...live].map((place) => {
+      const lost = pairs.flatMap(({ nodes: [a, b] }) => (a === place ? b : b === place ? a : []));
+      // A log names every path that fails.
+      return [place, { down: lost, up: [...live].filter((peer) => peer !== place && !lost.includes(peer)) }] as const;
+    });
+    return { link, states: locateFaults(new Map(ends)) };
+  });
   const nodes = names.map((name, place): NodeState => {
-    const linksDown = blamed.get(place) ?? [];
-    const badge = !live.has(place) ? 'Not a member' : linksDown.length > 0 ? `Lost ${linkNames(linksDown)}` : null;
+    const list = (...wanted: readonly PortState[]): number[] =>
+      located.flatMap(({ link, states }) => (wanted.includes(states.get(place) ?? 'unknown') ? link : []));
+    const lost = list('down', 'suspect');
+    const badge = !live.has(place) ? 'Not a member' : lost.length > 0 ? `Lost ${linkNames(lost)}` : null;
     return {
       key: name,
       label: name,
@@ -36,7 +44,8 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
       votesBefore: null,
       status: live.has(place) ? 'online' : 'offline',
       problem: null,
-      linksDown,
+      linksDown: list('down'),
+      linksSuspect: list('suspect'),
       details: `${name}: ${badge ?? 'Member'}`,
       badge,
       attributes: { 'data-testid': `node-${name}`, 'data-state': live.has(place) ? 'member' : 'absent' },

@@ -46,7 +46,7 @@ const hasUnknownSwitches = computed(
 const outcome = computed(() =>
   whatIf.value !== null && isFailure(whatIf.value) ? outcomeOf(cluster, broken, whatIf.value) : null,
 );
-const failedIds = computed(() => chosen.value.filter(({ down }) => down === null).map(({ nodeId }) => nodeId));
+const failedIds = computed(() => chosen.value.filter(({ status }) => !status.isOut).map(({ nodeId }) => nodeId));
 </script>
 
 <template>

@@ -7,6 +7,7 @@ import { useFleet } from '../stores/fleet.ts';
 import Name from '../ui/Name.vue';
 import { hostWords } from '../words/host-words.ts';
 import { linkWords } from '../words/member-links.ts';
+import { sentence } from '../words/health-words.ts';
 import { bytes, clockTime, count, duration, shortDate } from '../words/time.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
@@ -67,17 +68,17 @@ const report = computed(() => fleet.reportOf(member.hostId));
         </span>
       </dd>
     </template>
-    <template v-if="member.down !== null && !member.offMark?.isOff">
-      <template v-if="member.down.sinceMs !== null">
-        <dt>Down since</dt>
-        <dd data-testid="left-ring">{{ sinceWords(member.down.sinceMs) }}</dd>
+    <template v-if="member.status.why !== undefined">
+      <template v-if="member.status.sinceMs !== undefined">
+        <dt>Left the cluster</dt>
+        <dd data-testid="left-ring">{{ sinceWords(member.status.sinceMs) }}</dd>
       </template>
       <!-- A finding above says it with its remedy. -->
       <template v-if="!member.findings?.some(({ severity }) => severity === 'error')">
         <dt>Reason</dt>
         <dd>
-          {{ member.down.why
-          }}<span v-if="member.left && member.left.reason !== member.down.why" class="sub"
+          {{ member.status.why
+          }}<span v-if="member.left && sentence(member.left.reason) !== member.status.why" class="sub"
             >Reported by the cluster: {{ member.left.reason }}</span
           >
         </dd></template

@@ -23,7 +23,7 @@ import Name from '../ui/Name.vue';
 import { canRemove, ifItFailedWords } from '../words/cluster-words.ts';
 import AdoptedFacts from './AdoptedFacts.vue';
 import MemberFacts from './MemberFacts.vue';
-import { ringStateOf } from '../diagram/node-facts.ts';
+import { describeStatus } from '../diagram/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 
@@ -47,7 +47,7 @@ const section = useTemplateRef<HTMLElement>('section');
 /** In a narrow window the details are below the ring. */
 watch([section, () => member.nodeId], () => section.value?.scrollIntoView({ block: 'nearest' }), { flush: 'post' });
 
-const state = computed(() => ringStateOf(member, cluster));
+const state = computed(() => describeStatus(member.status));
 </script>
 
 <template>

@@ -11,8 +11,8 @@ import {
   type Device,
   type Neighbor,
 } from '../../agent/core/health/topology/cabling.ts';
+import { portStateOf } from '../../agent/core/health/cluster/port-state.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { brokenPairs, linksToBlame } from '../words/member-links.ts';
 
 interface CablingBox {
   readonly key: string;
@@ -97,13 +97,12 @@ export function layOutCabling({
   quorum,
   topology,
 }: Pick<ClusterView, 'members' | 'quorum' | 'topology'>): CablingLayout {
-  const online = members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
-  const blamed = linksToBlame(online, brokenPairs(members));
-  const nodes = members.map(({ addresses, name, nodeId }, place) => {
+  const nodes = members.map((member, place) => {
+    const { addresses, name, nodeId } = member;
     const cabling = topology.nodes[place]?.cabling ?? null;
     const ofLinks = addresses.map(({ address, link }) => {
       const { device, isDynamic } = cabling?.links.find((own) => own.link === link) ?? {};
-      const isDown = blamed.get(nodeId)?.includes(link) === true;
+      const isDown = portStateOf(member, link) === 'down';
       return {
         name: address,
         detail: `Link ${link}${isDown ? ', down' : ''}${isDynamic ? ', dynamic' : ''}`,

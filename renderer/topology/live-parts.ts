@@ -10,7 +10,7 @@ import type { NodeFacts } from '../diagram/node-facts.ts';
 import { namePartition, type LinkState, type NodeState } from '../diagram/parts.ts';
 import { listPorts, type Port } from '../diagram/ports.ts';
 import { describeSubnet } from '../diagram/subnets.ts';
-import { describeLinkFault, linksToBlame, type BrokenPair } from '../words/member-links.ts';
+import { describeLinkFault, type BrokenPair } from '../words/member-links.ts';
 import { standbyWords } from '../words/standby-words.ts';
 import { count } from '../words/time.ts';
 import { findLostPaths, outcomeOf, type Failure } from './outcome.ts';
@@ -38,21 +38,29 @@ export function listLiveNodes(
   failure: Failure | null,
 ): NodeState[] {
   const { members, topology } = cluster;
-  const partitions = listPartitions(cluster);
   const states = listLiveStates(cluster);
   const cutOff = failure === null ? [] : outcomeOf(cluster, broken, failure).cutOff;
-  const blamed = linksToBlame(partitions[0] ?? [], broken);
   const isLost = findLostPaths(cluster, failure);
   const listed = members.map(
-    ({ addresses, down, maintenanceMs, name, nodeId, offMark, state, trouble, votes }, place): NodeState => {
+    (
+      { addresses, maintenanceMs, name, nodeId, offMark, state, status: { isOut }, trouble, votes },
+      place,
+    ): NodeState => {
       const { tone = 'quiet', words = '', label = '' } = facts[place] ?? {};
       const { failures = [], fencing = null, mode = null, role = null } = topology.nodes[place] ?? {};
-      const { alarm, partition, status = 'unknown' } = states[place] ?? {};
+      const {
+        alarm,
+        linksDown: faulty = [],
+        linksSuspect = [],
+        linksUp,
+        partition,
+        status = 'unknown',
+      } = states[place] ?? {};
       const isJoining = ghosts.some((ghost) => ghost.nodeId === nodeId);
       const linksDown = addresses
         .map(({ link }) => link)
-        .filter((link) => blamed.get(nodeId)?.includes(link) || isLost(nodeId, link));
-      // The last line of the card says that a node is down.
+        .filter((link) => faulty.includes(link) || isLost(nodeId, link));
+      // The last line of the card says that a node is out.
       const badge = cutOff.includes(nodeId)
         ? 'cut off'
         : offMark?.isOff
@@ -66,7 +74,7 @@ export function listLiveNodes(
       const isWarning = tone === 'warn' || failures.length > 0;
       const details = [
         `${name}, ${count(votes, 'vote')}${role === null ? '' : `, ${role}`}`,
-        down === null ? words : `${label}: ${words}`,
+        isOut ? `${label}: ${words}` : words,
         ...(partition === undefined ? [] : [`Partition ${namePartition(partition.index)}`]),
         ...addresses.map(({ address, link }) => `Link ${link}: ${address}${linksDown.includes(link) ? ' (down)' : ''}`),
         ...(fencing === null ? [] : [fencing.detail]),
@@ -78,9 +86,10 @@ export function listLiveNodes(
         addresses: addresses.map(({ address, link }) => ({ address, link })),
         votes,
         status: isJoining ? 'joining' : failure?.nodeIds.includes(nodeId) ? 'failed' : status,
-        problem:
-          down !== null ? null : tone === 'bad' || cutOff.includes(nodeId) ? 'error' : isWarning ? 'warning' : null,
+        problem: isOut ? null : tone === 'bad' || cutOff.includes(nodeId) ? 'error' : isWarning ? 'warning' : null,
         linksDown,
+        linksSuspect,
+        ...(failure === null && { linksUp }),
         details: details.join('\n'),
         badge,
         role,

@@ -30,7 +30,7 @@ import { toggleFailed, whatIf } from './what-if.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
 export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEntry[] {
-  const { addresses, name, nodeId, hostId, state, down, maintenanceMs } = member;
+  const { addresses, name, nodeId, hostId, state, status, maintenanceMs } = member;
   const dialogs = useDialogs();
   const toasts = useToasts();
   const host = useFleet().host(hostId);
@@ -54,7 +54,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     run: () => void toasts.attempt('Could not copy the address', () => navigator.clipboard.writeText(address)),
   }));
   if (!cluster.capabilities.isLive)
-    return [{ kind: 'label', text: name }, ...copies, ...(down === null ? [simulate] : [])];
+    return [{ kind: 'label', text: name }, ...copies, ...(status.isOut ? [] : [simulate])];
   const ofHost: MenuEntry[] =
     host === null
       ? []
@@ -68,19 +68,18 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
               goTo({ screen: 'timeline', rest: 'activity', cluster: cluster.id, query: { node: host.host.name } }),
           },
         ];
-  const ofRing: MenuEntry[] =
-    state === 'member' && down === null
-      ? [
-          {
-            kind: 'item',
-            text: 'Check shutdown safety…',
-            icon: Power,
-            testId: 'menu-may-stop',
-            run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
-          },
-          simulate,
-        ]
-      : [];
+  const ofRing: MenuEntry[] = !status.isOut
+    ? [
+        {
+          kind: 'item',
+          text: 'Check shutdown safety…',
+          icon: Power,
+          testId: 'menu-may-stop',
+          run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
+        },
+        simulate,
+      ]
+    : [];
   const ofAgent: MenuEntry[] =
     !cluster.capabilities.changeEngine || !isConnected
       ? []

@@ -7,7 +7,7 @@ import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 
 export function offEntries({ id: clusterId, members }: ClusterView, member: ClusterMember): MenuEntry[] {
-  const { down, name, nodeId, offMark, state } = member;
+  const { name, nodeId, offMark, state, status } = member;
   if (members.length < 2) return [];
   const dialogs = useDialogs();
   const toasts = useToasts();
@@ -28,5 +28,5 @@ export function offEntries({ id: clusterId, members }: ClusterView, member: Clus
     testId: 'menu-wake',
     run: () => dialogs.open({ kind: 'wake', clusterId, nodeId }),
   };
-  return state === 'absent' && down?.ssh !== true ? [wake, mark] : [mark];
+  return state === 'absent' && !status.responds ? [wake, mark] : [mark];
 }

@@ -89,7 +89,7 @@ function withoutLostVotes(cluster: ClusterView, parts: readonly string[]): Votes
 export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], failure: Failure): Outcome {
   const { facts, health, members } = cluster;
   const { link: failedLink, nodeIds, parts } = failure;
-  const ring = members.filter(({ state, down }) => state === 'member' && down === null);
+  const ring = members.filter(({ status }) => !status.isOut);
   const links = linksOf(cluster).filter((link) => link !== failedLink);
   const isLost = findLostPaths(cluster, failure);
   const isJoined = (a: number, b: number): boolean => {
@@ -129,7 +129,7 @@ const isTolerated = ({ cutOff, quorate }: Outcome): boolean => quorate && cutOff
 
 /** Two links are redundant only if no single NIC or switch carries both. There are no rows while no node has told of its devices. */
 function rateHardware(cluster: ClusterView, broken: readonly BrokenPair[]): Survival[] {
-  const online = cluster.members.filter(({ down }) => down === null);
+  const online = cluster.members.filter(({ status }) => !status.isOut);
   const nodes = online.map(({ addresses, name, nodeId }) => {
     const devices = (findCabling(cluster, nodeId)?.links ?? []).map(({ device }) => device);
     return {
@@ -186,7 +186,7 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
   const links = linksOf(cluster);
   const faults = listStoreFaults(cluster.facts.nodes);
   const note = faults.length === 0 ? null : `${listNames(faults)} cannot store changes to /etc/pve.`;
-  const isWhole = members.every(({ down }) => down === null);
+  const isWhole = members.every(({ status }) => !status.isOut);
   const text = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
   // A partial capture may lack links, and never shows whether HA would recover anything.
   if (cluster.facts.isPartial)

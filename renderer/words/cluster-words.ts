@@ -83,7 +83,7 @@ export function withoutSilentNodes(
 ): readonly GuestView[] {
   const silent = members
     .filter(
-      ({ down, nodeId }) => reportedBy === null || down !== null || facts.apart.some((pair) => pair.includes(nodeId)),
+      ({ nodeId, status }) => reportedBy === null || status.isOut || facts.apart.some((pair) => pair.includes(nodeId)),
     )
     .filter(({ down, hostId }) => !answers(hostId) && (hostId !== null || down !== null || reportedBy === null))
     .map(({ name }) => name);

@@ -1,4 +1,5 @@
-/** The links between members: which are down, whose fault that is, and words for them. Pure. */
+/** The links between members: which are down, and words for them. Pure. */
+import { portStateOf, type PortState } from '../../agent/core/health/cluster/port-state.ts';
 import type { ClusterMember, ClusterView, MemberLink, PeerLink } from '../../electron/host/api.ts';
 import { clockTime, latency } from './time.ts';
 
@@ -30,54 +31,22 @@ export function brokenIn(cluster: ClusterView): readonly BrokenPair[] {
   return pairs;
 }
 
-/** `down` when the link connects no pair of members; null when it is down nowhere. */
+type Ports = Pick<ClusterMember, 'addresses' | 'ports'>;
+
+/** The links on which the port of a member has one of these states. */
+export const listLinks = (member: Ports, ...states: readonly PortState[]): number[] =>
+  member.addresses.flatMap(({ link }) => (states.includes(portStateOf(member, link)) ? link : []));
+
+/** `down` when the link connects no pair of nodes; null when it is down nowhere. */
 export function describeLinkFault(
-  members: readonly Pick<ClusterMember, 'links'>[],
+  members: readonly (Ports & Pick<ClusterMember, 'links'>)[],
   link: number,
 ): 'down' | 'partly down' | null {
-  const ends = members.flatMap(({ links }) => links.filter((own) => own.link === link));
-  const has = (wanted: PeerLink['state']): boolean =>
-    ends.some(({ peers }) => peers.some(({ state }) => state === wanted));
-  if (!has('down')) return null;
-  return has('up') || ends.some(({ sum }) => sum !== null && sum.up > 0) ? 'partly down' : 'down';
-}
-
-/** By node, the links that are down to every other one of these nodes. */
-export function wholeBreaks(
-  nodeIds: readonly number[],
-  pairs: readonly BrokenPair[],
-): ReadonlyMap<number, readonly number[]> {
-  const others = nodeIds.length - 1;
-  const counts = new Map<number, number[]>();
-  for (const { nodes, links } of pairs)
-    for (const node of nodes) counts.set(node, [...(counts.get(node) ?? []), ...links]);
-  return new Map(
-    [...counts].map(([node, links]) => [
-      node,
-      [...new Set(links)].filter((link) => others > 1 && links.filter((one) => one === link).length >= others),
-    ]),
-  );
-}
-
-/**
- * By node, its links that are down. A link that is down between one node and all others is told of that node only: the
- * others are not to blame.
- */
-export function linksToBlame(
-  nodeIds: readonly number[],
-  pairs: readonly BrokenPair[],
-): ReadonlyMap<number, readonly number[]> {
-  const whole = wholeBreaks(nodeIds, pairs);
-  const isWhole = (node: number, link: number): boolean => whole.get(node)?.includes(link) === true;
-  return new Map(
-    nodeIds.map((node) => {
-      const down = pairs.flatMap(({ nodes: [a, b], links }) => {
-        if (a !== node && b !== node) return [];
-        return links.filter((link) => isWhole(node, link) || !isWhole(a === node ? b : a, link));
-      });
-      return [node, [...new Set(down)].sort((a, b) => a - b)];
-    }),
-  );
+  const has = (...states: PortState[]): boolean => members.some((own) => listLinks(own, ...states).includes(link));
+  if (!has('down', 'suspect')) return null;
+  const reachesPeer = ({ link: own, peers, sum }: MemberLink): boolean =>
+    own === link && (peers.some(({ state }) => state === 'up') || (sum?.up ?? 0) > 0);
+  return has('up') || members.some(({ links }) => links.some(reachesPeer)) ? 'partly down' : 'down';
 }
 
 /** `link 1`, `links 0 and 1`. */

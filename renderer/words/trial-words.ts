@@ -132,7 +132,7 @@ export function trialEndWords(
 }
 
 const answers = ({ members }: Told, id: number): boolean =>
-  members.some(({ down, nodeId }) => nodeId === id && down?.ssh === true);
+  members.some(({ nodeId, status }) => nodeId === id && status.responds);
 
 function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLost' | 'lost'>): string {
   const gone = cluster.members.filter(({ nodeId }) => lost.includes(nodeId));

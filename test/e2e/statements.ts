@@ -119,7 +119,7 @@ export function contradictions({
     'no node answers, and one is good',
   );
 
-  const down = cards.filter(({ words }) => /^(Down|Engine down|Cut off)/.test(words));
+  const down = cards.filter(({ words }) => /^(Offline|Fenced|Stopped|Cut off)/.test(words));
   const counted = /(\d+) (?:of \d+ )?nodes? (?:offline|cut off|fenced|out)/.exec(`${sidebar.words} ${strip}`)?.[1];
   deny(
     counted !== undefined && Number(counted) !== down.length,
@@ -147,7 +147,8 @@ export function contradictions({
   deny(isFragile && survives !== null && survives !== 'no', 'the panel survives a failure, and the strip does not');
 
   const inRing = asked.filter(
-    ({ name }) => !cards.some((card) => card.name === name && /^(Down|Engine down|Cut off|Standby)/.test(card.words)),
+    ({ name }) =>
+      !cards.some((card) => card.name === name && /^(Offline|Fenced|Stopped|Cut off|Standby|Unknown)/.test(card.words)),
   );
   const losing = inRing.some(({ words }) => words.includes('lose quorum'));
   deny(losing && survives !== null && survives !== 'no', 'it survives any node, and one may not stop');
@@ -163,7 +164,7 @@ export function contradictions({
 
   const running = guests.filter(({ label }) => label === 'Running');
   deny(
-    running.some(({ node }) => down.some(({ name, words }) => name === node && words.startsWith('Down'))),
+    running.some(({ node }) => down.some(({ name, words }) => name === node && /^(Offline|Fenced)/.test(words))),
     'a guest runs on a node that is down',
   );
   deny(strip.startsWith('Unreachable') && running.length > 0, 'no node answers, and a guest runs');

@@ -40,7 +40,7 @@ export function assertProtectsFirst({ checkup, findings, health, members }: Clus
     ...others.map(remedyText),
     ...waiting.flatMap(({ byHand }) => byHand ?? []),
     ...all.flatMap(({ cause = '', message, summary = '' }) => [cause, message, summary]),
-    ...members.flatMap(({ down, trouble }) => [down?.why ?? '', trouble?.reason ?? '']),
+    ...members.flatMap(({ status, trouble }) => [status.why ?? '', trouble?.reason ?? '']),
   ];
   assert.deepEqual([...new Set(texts.filter((text) => BRINGS_BACK.test(text) && !WAITS.test(text)))], []);
   assert.ok(

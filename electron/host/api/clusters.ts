@@ -10,6 +10,7 @@ import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Stan
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/core/engine/engine.ts';
 import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
 import type { NodeStatus } from '../../../agent/core/health/cluster/node-state.ts';
+import type { PortStatus } from '../../../agent/core/health/cluster/port-state.ts';
 import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
@@ -71,6 +72,8 @@ export interface ClusterMember {
   /** When and why an absent node left the ring, if an engine noticed. */
   readonly left?: Departure;
   readonly status: NodeStatus;
+  /** Its ports that are not up; missing when all are. */
+  readonly ports?: readonly PortStatus[];
   /** The reason why the member does not take part; null while it does. */
   readonly down: MemberDown | null;
   /** The id of this node in the host list; null when the node is not in the list. */

@@ -53,7 +53,7 @@ async function probeProxmox(fleet: Fleet, clusterId: string, writes: boolean): P
   const hosts = fleet.adoptedMembers(clusterId);
   const probed = members
     // A host with this node's address that is no longer this node has nothing to do with the change.
-    .filter(({ down, state }) => (writes ? state === 'member' : (down?.role ?? 'unknown') === 'unknown'))
+    .filter(({ state, status }) => (writes ? state === 'member' : status.role === undefined))
     .map((member) => ({ ...member, ssh: hosts.find(({ id }) => id === member.hostId)?.ssh ?? null }))
     .toSorted((a, b) => Number(b.state === 'member') - Number(a.state === 'member'));
   return probeMembers(probed, writes);

@@ -244,7 +244,7 @@ function describeNode(
   // A node's own words end with its advice, such as to start its engine.
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;
   const trouble = troubleOf(node, own, cause);
-  const status = facts.cluster.nodes.find((known) => known.nodeId === nodeId)?.status ?? { state: 'unknown' };
+  const { ports, status = { state: 'unknown' } } = facts.cluster.nodes.find((known) => known.nodeId === nodeId) ?? {};
   const ssh = own !== null || host?.connection?.kind === 'connected';
   const why = status.why?.replace(/\.$/, '') ?? '';
   const down = { sinceMs: status.sinceMs ?? null, why, ssh, ...(role !== undefined && { role }) };
@@ -257,6 +257,7 @@ function describeNode(
     ...(state === 'absent' && left && { left }),
     down: state === 'absent' || trouble?.part === 'engine' ? down : null,
     status,
+    ...(ports && { ports }),
     hostId: host?.id ?? null,
     ...(standby !== undefined && { standby }),
     ...(host?.changing && { changing: host.changing }),

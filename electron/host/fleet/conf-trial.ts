@@ -163,7 +163,7 @@ function phaseOf(
 const isTimerAtWork = ({ observation: { trial } }: TrialReport): boolean =>
   trial.state === 'known' && trial.value.decided === 'reverted' && trial.value.outcome === '';
 
-const answers = ({ down }: ClusterMember): boolean => down?.ssh === true;
+const answers = ({ status }: ClusterMember): boolean => status.responds === true;
 
 /** The time after which the file is to blame if the ring stays as it is; null where something else may explain its state. */
 function untilBlamedMs(

@@ -18,8 +18,8 @@ export const connectionOf = ({ silent, connection, entry, heardMs }: RemoteHost)
 /** A host that is joining is listed before it knows. */
 function findListing(hostId: string, clusters: readonly ClusterView[]): Pick<HostView, 'listedIn'> {
   for (const { adopted, id: clusterId, members } of clusters) {
-    const role = members.find((member) => member.hostId === hostId && member.changing === undefined)?.down?.role;
-    if (adopted !== null && role !== undefined && role !== 'unknown') return { listedIn: { clusterId, role } };
+    const role = members.find((member) => member.hostId === hostId && member.changing === undefined)?.status.role;
+    if (adopted !== null && role !== undefined) return { listedIn: { clusterId, role } };
   }
   return {};
 }

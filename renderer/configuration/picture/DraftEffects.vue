@@ -16,8 +16,8 @@ const { cluster, down, ring, votes } = defineProps<{
 
 const hasOtherNodes = computed(() => ring.nodes.some(({ mark }) => mark === 'added' || mark === 'removed'));
 const failed = computed(() =>
-  cluster.members.flatMap(({ down: reason, nodeId }) =>
-    reason === null && ring.nodes.some((node) => node.nodeId === nodeId && down.includes(node.key)) ? nodeId : [],
+  cluster.members.flatMap(({ nodeId, status }) =>
+    !status.isOut && ring.nodes.some((node) => node.nodeId === nodeId && down.includes(node.key)) ? nodeId : [],
   ),
 );
 const hasEffects = computed(() => failed.value.length + votes.cutOff.length > 0 || !votes.quorate);

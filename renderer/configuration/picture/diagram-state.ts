@@ -1,7 +1,6 @@
 /** The state of the nodes of a draft, as the diagram shows it. Pure. */
 import type { Diagnostic } from '../../../agent/core/conf/index.ts';
 import type { NodeState } from '../../diagram/parts.ts';
-import { linksToBlame, type BrokenPair } from '../../words/member-links.ts';
 import { count } from '../../words/time.ts';
 import { problemOf, type DraftRing } from './draft-ring.ts';
 import type { LiveParts } from './live-nodes.ts';
@@ -10,20 +9,25 @@ import type { LiveParts } from './live-nodes.ts';
 export function listNodeStates(
   { nodes }: DraftRing,
   live: LiveParts,
-  broken: readonly BrokenPair[],
   problems: readonly Diagnostic[],
   failed: readonly string[] | null,
 ): NodeState[] {
-  const onlinePlaces = nodes.flatMap(({ key }, place) => (live.online.includes(key) ? place : []));
-  const blamed = linksToBlame(onlinePlaces, broken);
-  return nodes.map((node, place) => {
+  return nodes.map((node) => {
     const { key, label, mark, votes, votesBefore } = node;
     const problem = problemOf(node, problems);
     const reason = live.offline[key];
-    const { label: state = null, ...now } = live.states[key] ?? { status: 'unknown' as const };
+    const {
+      label: state = null,
+      linksDown: faulty = [],
+      linksSuspect = [],
+      linksUp,
+      ...now
+    } = live.states[key] ?? { status: 'unknown' as const };
     // The panel "What if" starts with the nodes that are offline now, and the user can switch them on there.
     const isAsNow = failed === null || failed.includes(key) === (reason !== undefined);
-    const linksDown = blamed.get(place) ?? [];
+    // Nothing is known about an address that the draft changes.
+    const isKept = (link: number): boolean => !node.changedLinks.includes(link);
+    const linksDown = faulty.filter(isKept);
     const lines = [
       `${label}, ${count(votes, 'vote')}`,
       ...(reason === undefined ? [] : [`${state ?? 'Not a member'}: ${reason}`]),
@@ -43,6 +47,8 @@ export function listNodeStates(
       ...(isAsNow && state !== null && now.status !== 'off' && votesBefore === null && { badge: state.toLowerCase() }),
       problem: problem === null ? null : problem.severity === 'error' ? 'error' : 'warning',
       linksDown,
+      linksSuspect: linksSuspect.filter(isKept),
+      ...(failed === null && { linksUp }),
       details: lines.join('\n'),
       attributes: { 'data-testid': `draft-node-${label}` },
     };

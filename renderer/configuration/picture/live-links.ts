@@ -14,7 +14,7 @@ export interface LinkFaults {
 /** Nothing is known about a new link, or about the connections of an address that the draft changes. */
 export function findLinkFaults(
   { links, nodes }: Pick<DraftRing, 'links' | 'nodes'>,
-  members: readonly Pick<ClusterMember, 'links' | 'nodeId'>[],
+  members: readonly Pick<ClusterMember, 'addresses' | 'links' | 'nodeId' | 'ports'>[],
 ): LinkFaults {
   const kept = links.filter(({ mark }) => mark === null || mark === 'changed').map(({ link }) => link);
   const placeOf = (id: number): number => nodes.findIndex(({ mark, nodeId }) => nodeId === id && mark !== 'removed');

@@ -26,9 +26,7 @@ export function findLiveParts({ nodes, witness }: DraftRing, cluster: ClusterVie
     const state = all[cluster.members.indexOf(member)];
     if (state !== undefined) states[key] = state;
     if (member.state === 'member') online.push(key);
-    // A node whose Corosync is stopped lists all others as absent, whatever their state is.
-    else if (cluster.engineState.kind !== 'down' || member.trouble?.part === 'engine')
-      offline[key] = member.down?.why ?? 'not a member';
+    else if (member.status.state !== 'unknown') offline[key] = member.status.why ?? 'It is off on purpose.';
   }
   const device = witness?.mark === null ? qdeviceWords(cluster, []) : null;
   if (device?.tone === 'good') online.push('witness');

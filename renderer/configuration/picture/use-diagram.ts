@@ -56,7 +56,7 @@ export function useDiagram(props: DiagramProps) {
   // Unchanged nodes and links keep their identity, so that a keystroke renders only what it changes.
   const nodes = computed<readonly NodeState[]>((former = []) => {
     const problems = props.syntaxError === null ? props.problems : [];
-    return listNodeStates(props.ring, live.value, props.faults.pairs, problems, failedKeys.value).map((node, place) => {
+    return listNodeStates(props.ring, live.value, problems, failedKeys.value).map((node, place) => {
       const old = former[place];
       return old !== undefined && JSON.stringify(old) === JSON.stringify(node) ? old : node;
     });

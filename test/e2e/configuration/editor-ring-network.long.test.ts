@@ -43,7 +43,7 @@ test('the diagram shows subnets, the active link, every address, and what is dow
   await shows('draft-link-0', /10\.10\.10\.0\/24\s*priority 1\s*active/);
   await shows('draft-link-1', /10\.10\.20\.0\/24\s*priority 1\s*partly down/);
   await shows('draft-node-pve1', /10\.10\.10\.1.*10\.10\.20\.1/s);
-  await shows('draft-node-pve4', 'down');
+  await shows('draft-node-pve4', 'offline');
   await shows('draft-quorum', /4 of 5/);
   assert.equal(await at('draft-ring').getByTestId('broken-link').count(), 1);
   await review('live');

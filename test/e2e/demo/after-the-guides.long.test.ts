@@ -8,7 +8,7 @@ const demo = await DemoApp.start();
 after(() => demo.close());
 const { api } = demo;
 const { id } = demo.cluster();
-const countOnline = (): number => demo.cluster().members.filter(({ down }) => down === null).length;
+const countOnline = (): number => demo.cluster().members.filter(({ status }) => !status.isOut).length;
 
 test('the demo has a switch for each link, and tolerates the loss of either', async () => {
   await demo.waitFor('the cabling', () => demo.cluster().topology.nodes.every(({ cabling }) => cabling !== null));

@@ -50,7 +50,7 @@ function saysTheTruth(demo: DemoApp, { cards, centres: [centre = ''], strip }: S
   if (!centre.includes(`${part.length} of ${cards.length} votes`)) return false;
   if (part.length * 2 <= cards.length) return strip.startsWith('Read-only') && centre.startsWith('No quorum');
   const inRing = cards
-    .filter(({ words }) => !/^(Down|Engine down|Cut off|Standby)/.test(words))
+    .filter(({ words }) => !/^(Offline|Fenced|Stopped|Cut off|Standby|Unknown)/.test(words))
     .map(({ name }) => name);
   return /^Quorate.*writable/.test(centre) && inRing.toSorted().join() === part.toSorted().join();
 }

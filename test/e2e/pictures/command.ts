@@ -54,7 +54,7 @@ async function followGuides(page: Page, demo: DemoApp): Promise<void> {
   await page.evaluate(`void (document.querySelector('[data-testid="demo-bar"]').style.display = 'none')`);
   for (const [name, follow] of guides.slice(0, guides.findLastIndex(([guide]) => names.includes(guide)) + 1)) {
     await page.evaluate("location.hash = '#/topology'");
-    if (demo.cluster().members.every(({ down }) => down === null)) await waitUntilIdle(page, demo);
+    if (demo.cluster().members.every(({ status }) => !status.isOut)) await waitUntilIdle(page, demo);
     // The bar and the toasts would still tell of the previous guide.
     for (const close of await page.getByTestId('ended-line').getByRole('button', { name: 'Close' }).all())
       await close.click();

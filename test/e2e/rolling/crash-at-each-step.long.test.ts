@@ -53,7 +53,7 @@ const STEPS: Readonly<Record<string, (run: Run) => boolean>> = {
 function hasAlarm(node: string): boolean {
   const { health, members } = demo.cluster();
   const member = members.find(({ name }) => name === node) ?? assert.fail(node);
-  return member.down !== null && member.changing === undefined && isWorse(health.level, 'notice');
+  return member.status.isOut === true && member.changing === undefined && isWorse(health.level, 'notice');
 }
 
 const lot = lotOf(process.env[COMMIT] ?? '', 'victims');

@@ -45,7 +45,7 @@ export async function restart(node: string): Promise<void> {
 export async function untilBack(node: string): Promise<void> {
   const isWhole = (): boolean => {
     const { members, writability } = demo.cluster();
-    return writability === 'writable' && members.every(({ down, trouble }) => down === null && trouble === null);
+    return writability === 'writable' && members.every(({ status, trouble }) => !status.isOut && trouble === null);
   };
   await demo.waitFor(`the return of ${node}`, isWhole, WITHIN_MS);
 }

@@ -42,7 +42,7 @@ test('the node in turn dies in a migration: it raises its alarm, and the run can
   await demo.api.labKill('demo1');
   await shown('run-pause').getByText('demo1 went offline').waitFor();
   await shown('cluster-trouble').waitFor();
-  await shown('node-demo1').getByText('Down for').waitFor();
+  await shown('node-demo1').getByText('Offline for').waitFor();
   await pictures(view, 'crash-1-pause');
   await restart('demo1');
   await demo.api.abortRolling(demo.cluster().id);

@@ -82,7 +82,7 @@ test('no failure moves a node', async () => {
   const healthy = await measure();
   for (const [name, fault, id, text] of [
     ['link-down', { brokenLink: [2] }, 'legend-link-1', 'partly down'],
-    ['node-down', { off: [2] }, 'node-pve2', 'Down'],
+    ['node-down', { off: [2] }, 'node-pve2', 'Offline'],
     ['no-quorum', { off: [2, 3] }, 'quorum-summary', 'No quorum'],
     ['split', { apart: [3] }, 'node-pve3', 'Partition B'],
   ] as const) {

@@ -49,7 +49,7 @@ export class OffSession {
     return [
       `${health?.level}: ${health?.headline}`,
       ...findings.map(({ fault, message, severity }) => `${severity} ${fault}: ${message}`),
-      JSON.stringify(members.map(({ down, offMark, runningVersion }) => ({ down, offMark, runningVersion }))),
+      JSON.stringify(members.map(({ offMark, runningVersion, status }) => ({ status, offMark, runningVersion }))),
       ...this.app
         .snapshot()
         .operations.map(({ error, result, state, title }) => `${title}: ${state}: ${error ?? result}`),

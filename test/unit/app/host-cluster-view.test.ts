@@ -20,11 +20,11 @@ describe('the picture of a cluster', () => {
     } as const;
     const seen = view(witness({ local: 1 }), witness({ local: 2 }), removed);
     assert.deepEqual(
-      seen.members.map(({ down, hostId }) => [hostId, down]),
+      seen.members.map(({ hostId, status }) => [hostId, status.state]),
       [
-        ['h1', null],
-        ['h2', null],
-        [null, null],
+        ['h1', 'online'],
+        ['h2', 'online'],
+        [null, 'online'],
       ],
     );
   });
@@ -162,7 +162,7 @@ describe('the picture of a cluster', () => {
   test('with every engine down the reason is shown and nobody is a member', () => {
     const seen = view(witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
     assert.match(seen.health.headline, /^The cluster engine is down on pve1\..* The cluster is read-only\.$/);
-    assert.deepEqual(seen.members[0]?.status, { state: 'stopped', why: 'It crashed.' });
+    assert.deepEqual(seen.members[0]?.status, { state: 'stopped', isOut: true, responds: true, why: 'It crashed.' });
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
   });
   test('the sentence of the node itself is shown, and its last words are not', () => {
@@ -175,6 +175,8 @@ describe('the picture of a cluster', () => {
     const seen = view({ ...silent, report: { ...silent.report, trouble } }, witness({ local: 2, ring: [2, 3] }));
     assert.deepEqual(seen.members[0]?.status, {
       state: 'offline',
+      isOut: true,
+      responds: true,
       sinceMs: 1400,
       why: 'The program pmxcfs does not answer; it was paused.',
     });
@@ -204,6 +206,8 @@ describe('the picture of a cluster', () => {
     const told = view({ ...alone, report: { ...alone.report, trouble } }, majority);
     assert.deepEqual(told.members[0]?.status, {
       state: 'cut-off',
+      isOut: true,
+      responds: true,
       why: 'The cluster key on this node differs from the one on pve2.',
     });
     assert.equal(told.members[0].trouble, null);

@@ -161,15 +161,15 @@ test('a host stays in its cluster whichever character is missing from the struct
 test('a listed node that is reachable and wiped is shown as that', () => {
   const two = [facts('db1', { quorum: partition([1, 2]) }), facts('db2', { quorum: partition([1, 2], 3, 2) })];
   const view = assess([...two, facts('db3', { ...STOPPED, conf: NO_SUCH_FILE })]);
-  assert.deepEqual([view.members[2]?.down?.role, idsOf(view)], ['wiped', ['not-a-member']]);
+  assert.deepEqual([view.members[2]?.status.role, idsOf(view)], ['wiped', ['not-a-member']]);
 });
 
 test('one stopped node says nothing about the others', () => {
   const view = assess([facts('db1', STOPPED)]);
   assert.equal(view.health.label, 'Unknown');
   assert.deepEqual(
-    view.members.map(({ down }) => down?.role),
-    [undefined, 'unknown', 'unknown'],
+    view.members.map(({ status }) => status.state),
+    ['stopped', 'unknown', 'unknown'],
   );
 });
 

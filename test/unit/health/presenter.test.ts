@@ -90,7 +90,7 @@ test('resources that an unfenced node still runs are not called down', () => {
 test('a node whose Corosync has stopped is not called down, and an unknown check gives its reason', () => {
   const cluster = findBrokenView('pcs', 'masked');
   assert.match(cluster.health.headline, /^Corosync is not running on hp1\. Degraded/);
-  assert.equal(nodeFacts(cluster, [], () => null)[0]?.label, 'Engine down');
+  assert.equal(nodeFacts(cluster, [], () => null)[0]?.label, 'Stopped');
   const [, configuration] = listCheckRows(cluster, listProblems(cluster), null);
   assert.equal(configuration?.summary, 'Cannot be checked without hp1.');
 });
@@ -174,7 +174,7 @@ test('the editor draws each node as Topology does', () => {
     }));
     const text = newConf({ clusterName: 'prod', transport: 'knet', secauth: 'on', nodes });
     const ring = draftRing(text, text);
-    const drafted = listNodeStates(ring, findLiveParts(ring, cluster), [], [], null);
+    const drafted = listNodeStates(ring, findLiveParts(ring, cluster), [], null);
     assert.deepEqual(drafted.map(pick), drawLive(cluster).map(pick), cluster.health.headline);
   }
   assert.equal(drawLive(invent({ apart: [3] }))[2]?.status, 'online');

@@ -26,7 +26,9 @@ async function review(context: TestContext, given: string | CaptureFile[]) {
     clusterId,
     cluster,
     others,
-    nodes: cluster.members.map(({ down, name, state }) => `${name} ${down?.role ?? state}`).join(', '),
+    nodes: cluster.members
+      .map(({ name, state, status }) => `${name} ${status.state === 'unknown' ? 'unknown' : state}`)
+      .join(', '),
     label: cluster.health.label,
     faults: [...new Set(listFindings(cluster).map(({ id }) => id))].filter(
       (id) => !/^(unverified|state-unknown)$/.test(id),

@@ -43,7 +43,8 @@ test('no line is live at a dead node, at a node that is alone, or while no node 
 
 test('a node that has lost a link is the only one whose line is broken', () => {
   assert.deepEqual(draw(invent({ nodes: 5, brokenLink: [2] })).list('down', 'partial'), ['2/1']);
-  assert.deepEqual(draw(invent({ nodes: 2, brokenLink: [2] })).list('down'), ['1/1', '2/1']);
+  // Between two nodes, nothing says at which end.
+  assert.deepEqual(draw(invent({ nodes: 2, brokenLink: [2] })).list('partial'), ['1/1', '2/1']);
 });
 
 test('a broken path between two nodes marks both of them, also in a large cluster', () => {

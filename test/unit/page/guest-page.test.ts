@@ -120,7 +120,7 @@ test('only the options that a person has changed are sent', () => {
 });
 
 test('a new guest goes where memory is free, and leaves out nodes in standby', () => {
-  const member = { state: 'member', down: null, maintenanceMs: null } as const;
+  const member = { status: { state: 'online' }, maintenanceMs: null } as const;
   const members = [
     { ...member, name: 'pve1', hostId: '1' },
     { ...member, name: 'pve2', hostId: '2' },

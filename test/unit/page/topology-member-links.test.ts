@@ -5,7 +5,7 @@ import type { LinkStatus } from '../../../agent/core/engine/engine.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { ClusterMember } from '../../../electron/host/api.ts';
 import { memberLinks } from '../../../electron/host/fleet/member-links.ts';
-import { brokenPairs, linkNames, linkWords, linksToBlame } from '../../../renderer/words/member-links.ts';
+import { brokenPairs, linkNames, linkWords } from '../../../renderer/words/member-links.ts';
 
 interface Seen {
   readonly from: number;
@@ -74,7 +74,6 @@ describe('broken links', () => {
       { nodes: [1, 2], links: [1] },
       { nodes: [2, 3], links: [0] },
     ]);
-    assert.deepEqual([...linksToBlame([1, 2, 3], pairs).values()], [[1], [0, 1], [0]]);
     assert.deepEqual([linkNames([1]), linkNames([0, 1])], ['link 1', 'links 0 and 1']);
   });
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { partsOf } from '../../../renderer/topology/islands.ts';
 import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
-import { linksToBlame } from '../../../renderer/words/member-links.ts';
+import { brokenIn } from '../../../renderer/words/member-links.ts';
 import { outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 
@@ -25,20 +25,17 @@ test('each part of a divided cluster has its votes and its quorum', () => {
   );
 });
 
-test('a link that is down at one node is that node’s problem only', () => {
-  const pairs = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
-  assert.deepEqual([...linksToBlame([1, 2, 3, 4], pairs).values()], [[], [], [], [1]]);
-});
-
 test('a card names the peer when a link is down towards some nodes only', () => {
-  const cluster = shown({ nodes: 4 });
-  const briefsOf = (peers: readonly number[]): string[] => {
-    const pairs = peers.map((peer) => ({ nodes: [peer, 4] as const, links: [1] }));
-    return nodeFacts(cluster, pairs, () => null).map(({ brief }) => brief);
-  };
-  assert.deepEqual(briefsOf([2]), ['Online', 'Link 1 to pve4 is down.', 'Online', 'Link 1 to pve2 is down.']);
-  assert.equal(briefsOf([1, 2]).at(-1), 'Link 1 to 2 nodes is down.');
-  assert.deepEqual(briefsOf([1, 2, 3]), ['Online', 'Online', 'Online', 'Link 1 is down.']);
+  const briefsOf = (cluster: ClusterView): string[] =>
+    nodeFacts(cluster, brokenIn(cluster), () => null).map(({ brief }) => brief);
+  assert.deepEqual(briefsOf(shown({ nodes: 4, detour: { between: [2, 4], through: 1 } })), [
+    'Online',
+    'Links 0 and 1 to pve4 are down.',
+    'Online',
+    'Links 0 and 1 to pve2 are down.',
+  ]);
+  assert.equal(briefsOf(shown({ nodes: 3, brokenLink: [1, 2] })).at(-1), 'Link 1 to 2 nodes is down.');
+  assert.deepEqual(briefsOf(shown({ nodes: 4, brokenLink: [4] })), ['Online', 'Online', 'Online', 'Link 1 is down.']);
 });
 
 test('nodes and links that fail in thought: votes, quorum, and what stops', () => {

@@ -49,6 +49,10 @@ export const NODE_STATES: Readonly<Record<NodeState, StateWords>> = {
 
 export interface NodeStatus {
   readonly state: NodeState;
+  /** It takes no part in the cluster, as far as the last report goes. A node in standby may or may not. */
+  readonly isOut?: true;
+  /** It is out, but its host responds over SSH. */
+  readonly responds?: true;
   /** Why it is out, as one sentence: `SSH is not responding.` */
   readonly why?: string;
   /** Since when it is out, in milliseconds since 1970 by this computer's clock. */
@@ -57,7 +61,7 @@ export interface NodeStatus {
   readonly role?: StrayRole;
 }
 
-type Absence = Omit<NodeStatus, 'sinceMs'>;
+type Absence = Pick<NodeStatus, 'role' | 'state' | 'why'>;
 
 /** The node takes no part in the ring, or no longer can: the others notice a stopped engine a moment later. */
 export const isOut = ({ faults, state }: AssessedNode): boolean => state === 'absent' || faults[0]?.part === 'engine';
@@ -65,17 +69,19 @@ export const isOut = ({ faults, state }: AssessedNode): boolean => state === 'ab
 export function decideStatus(node: AssessedNode, scene: Scene<Reporter>): NodeStatus {
   const { entry, faults, inStandby, offMark } = node;
   // The last known state of an unreachable cluster says nothing about a node.
-  if (!scene.primary.isLive) return { state: 'unknown', why: 'No node of the cluster is responding.' };
+  if (!scene.primary.isLive)
+    return { state: 'unknown', why: 'No node of the cluster is responding.', ...(isOut(node) && { isOut: true }) };
   const standby = scene.reporters.some(({ observation }) => isProxmox(observation)) ? 'maintenance' : 'standby';
   if (!isOut(node)) {
     if (entry?.isChanging === true && faults[0]?.part === 'files') return { state: 'changing' };
     return { state: inStandby ? standby : 'online' };
   }
-  if (offMark?.isOff === true) return { state: 'off' };
+  if (offMark?.isOff === true) return { state: 'off', isOut: true };
   const absence = explainAbsence(node, scene);
   const sinceMs = absence.state === 'unknown' ? undefined : findStart(node, scene);
   const state = entry?.isChanging === true ? 'changing' : inStandby ? standby : absence.state;
-  return { ...absence, state, ...(sinceMs !== undefined && { sinceMs }) };
+  const responds = node.host?.isLive === true || entry?.contact === 'connected';
+  return { ...absence, state, isOut: true, ...(responds && { responds }), ...(sinceMs !== undefined && { sinceMs }) };
 }
 
 /** Combines what the ring says with what the node and the connection to it say, which is newer and says more. */

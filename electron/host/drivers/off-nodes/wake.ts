@@ -73,7 +73,7 @@ function findAbsent({ members, name }: ClusterView, nodeId: number): ClusterMemb
   const member = members.find((candidate) => candidate.nodeId === nodeId);
   if (member === undefined) throw new Error(`${name} has no node with the ID ${nodeId}.`);
   if (member.state === 'member') throw new Error(`${member.name} is online.`);
-  if (member.down?.ssh === true) throw new Error(`${member.name} is already powered on.`);
+  if (member.status.responds === true) throw new Error(`${member.name} is already powered on.`);
   return member;
 }
 
@@ -125,7 +125,7 @@ async function waitForNode(
   for (const endMs = Date.now() + BOOT_MS; Date.now() < endMs; await sleep(POLL_MS)) {
     if (signal.aborted) throw new Error('Canceled.');
     const {
-      down,
+      status,
       hostId = null,
       state,
       trouble,
@@ -134,8 +134,8 @@ async function waitForNode(
     if (state === 'member' && trouble === null) return 'is online.';
     if (hostId !== null && isNotStartedAtBoot(fleet.host(hostId)))
       return 'is powered on. Its cluster services are not enabled at boot, so start them with "pcs cluster start" or "crm cluster start".';
-    if (down?.ssh === true && !isOn) log(`${name} responds over SSH`);
-    isOn ||= down?.ssh === true;
+    if (status?.responds === true && !isOn) log(`${name} responds over SSH`);
+    isOn ||= status?.responds === true;
   }
   throw new Error(
     isOn

@@ -5,7 +5,7 @@ import type { Check, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 
 export const listStrays = (fleet: Fleet, clusterId: string): ClusterMember[] =>
-  fleet.cluster(clusterId).members.filter(({ down }) => down?.role !== undefined && down.role !== 'unknown');
+  fleet.cluster(clusterId).members.filter(({ status }) => status.role !== undefined);
 
 /** A join would list the node a second time. */
 export const checkListedHosts = (fleet: Fleet, clusterId: string, hostIds: readonly string[]): Check[] =>
