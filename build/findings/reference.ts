@@ -1,12 +1,8 @@
-/** Generates the entries of agent/manual/findings.md from the catalogue of faults, fixes.json and the proofs in test/fixes. */
+/** Generates the entries of agent/manual/findings.md from the catalogue of faults and the proofs in test/fixes. */
 import { CATALOGUE } from '../../agent/core/health/faults/catalogue.ts';
 import { reportFault, type Fault } from '../../agent/core/health/faults/fault.ts';
 import { CHECK_IDS, CHECK_TITLES } from '../../agent/core/health/finding.ts';
 import type { Unprovoked } from '../../test/fixes/proof.ts';
-import summaries from './fixes.json' with { type: 'json' };
-
-/** A summary of each fix in Markdown. The catalogue itself has only the exact advice, which it computes for each cluster. */
-export const FIX_SUMMARIES: Readonly<Record<string, string>> = summaries;
 
 const SEVERITY_NAMES = { error: 'error', warning: 'warning', info: 'note' } as const;
 
@@ -34,14 +30,12 @@ const describeProof = (untested: Unprovoked | undefined): string =>
 
 function formatEntry(fault: Fault, unprovoked: readonly Unprovoked[]): string {
   const { explanation, id, releasedId = id } = fault;
-  const fix = fault.fixSummary ?? FIX_SUMMARIES[id];
-  if (fix === undefined) throw new Error(`Add a summary of the fix for "${id}" to build/findings/fixes.json.`);
   const facts = [
     describeEffect(fault),
     ...(releasedId === id ? [] : [`In JSON output, its \`id\` is \`${releasedId}\`.`]),
     describeProof(unprovoked.find((entry) => entry.fault === id)),
   ];
-  return `### ${id}\n\n${escapeMarkdown(explanation)} **Fix:** ${fix}\n${facts.join(' ')}`;
+  return `### ${id}\n\n${escapeMarkdown(explanation)} **Fix:** ${fault.fixSummary}\n${facts.join(' ')}`;
 }
 
 /** `unprovoked`: the faults without a proof. test/unit/health/fix-proofs.test.ts makes sure that all others have one. */

@@ -1,4 +1,4 @@
-<script setup lang="ts" generic="Found extends Finding">
+<script setup lang="ts" generic="Found extends Finding<string>">
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
@@ -10,7 +10,7 @@ import ToolQuote from './ToolQuote.vue';
 const {
   findings,
   label = 'Findings',
-  attributes = ({ id }: Finding) => ({ 'data-testid': `finding-${id}` }),
+  attributes = ({ id }: Finding<string>) => ({ 'data-testid': `finding-${id}` }),
   plain = false,
   ofChecks = false,
 } = defineProps<{

@@ -16,11 +16,11 @@ const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 async function planAgain({ kind, title }: RepairCause): Promise<FixOutcome> {
   const { causes: now } = await backend.planRepair(clusterId, {});
   const same = now.find((cause) => cause.kind === kind && cause.title === title);
-  if (same !== undefined) return { state: 'remains', finding: finding(kind, 'error', same.details.join(' ')) };
+  if (same !== undefined) return { state: 'remains', finding: finding('other', 'error', same.details.join(' ')) };
   const other = now.find((cause) => !causes.some((old) => old.title === cause.title));
   return other === undefined
     ? { state: 'fixed' }
-    : { state: 'fails', finding: finding(other.kind, 'error', `${other.title}.`) };
+    : { state: 'fails', finding: finding('other', 'error', `${other.title}.`) };
 }
 
 function select({ finding: found, isSelected }: RepairCause): void {

@@ -1,11 +1,12 @@
 /** The types of the data in proofs/ and unprovoked/. Each file there exports `PROOFS` or `UNPROVOKED`. */
 import type { Finding } from '../../agent/core/health/finding.ts';
 import type { RepairRequest } from '../../agent/core/repair/plan-types.ts';
+import type { FaultId } from '../../agent/core/health/finding-ids.ts';
 
 /** Shows on a real cluster that the fix of a fault works. `Rig` is whatever its test file passes to the runner. */
 export interface Proof<Rig> {
   /** Ids of the catalogue. The app must report each of them, as a finding or as an effect of one. */
-  readonly faults: readonly string[];
+  readonly faults: readonly FaultId[];
   provoke(rig: Rig): Promise<void>;
   /** Only for advice in words. It does literally what the text says, with the commands that the text quotes. */
   byHand?(rig: Rig, finding: Finding): Promise<void>;
@@ -21,7 +22,7 @@ export interface Proof<Rig> {
 
 /** An entry of the catalogue that no test cluster can provoke. */
 export interface Unprovoked {
-  readonly fault: string;
+  readonly fault: FaultId;
   /** Why it cannot be provoked, as a sentence. */
   readonly reason: string;
   /** The program, version and file that its advice was checked against. */

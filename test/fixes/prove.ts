@@ -10,6 +10,7 @@ import type { ClusterView, RepairRequest, ReviewedRepair } from '../../electron/
 import type { HostApp } from '../../electron/host/app.ts';
 import type { Ran } from '../../electron/lab/run.ts';
 import type { Proof } from './proof.ts';
+import type { FaultId } from '../../agent/core/health/finding-ids.ts';
 
 /** The runner needs this much of a rig. A `Host` of the lab and a `TargetNode` both serve as a node. */
 export interface ProofRig {
@@ -45,11 +46,11 @@ function listShown(rig: ProofRig): Finding[] {
   return all.filter((found, index) => all.findIndex((other) => findingKey(other) === findingKey(found)) === index);
 }
 
-const reports = (found: Finding, faults: readonly string[]): boolean =>
+const reports = (found: Finding, faults: readonly FaultId[]): boolean =>
   withEffects(found).some((own) => faults.includes(entryOf(own).id));
 
 /** The findings whose fixes the page offers for these faults. An effect has the fix of its cause. */
-function findCauses(rig: ProofRig, faults: readonly string[]): Finding[] {
+function findCauses(rig: ProofRig, faults: readonly FaultId[]): Finding[] {
   const shown = listShown(rig);
   const effects = shown.flatMap((found) => withEffects(found).slice(1)).map(findingKey);
   return shown.filter((found) => reports(found, faults) && !effects.includes(findingKey(found)));
@@ -62,16 +63,16 @@ const describeShown = (rig: ProofRig): string =>
     .join('\n');
 
 /** Reads all facts as "Check again" does, so that no test waits for the next slow question. */
-async function readAgain(rig: ProofRig, faults: readonly string[]): Promise<void> {
+async function readAgain(rig: ProofRig, faults: readonly FaultId[]): Promise<void> {
   const { api } = rig.app;
   for (const { connection, id } of rig.app.snapshot().hosts)
     if (connection.kind !== 'connected') await api.reconnect(id);
-  const fault = faults.find((id) => entryOf({ id }).healthCheck !== undefined) ?? '';
+  const fault = faults.find((id) => entryOf({ id }).healthCheck !== undefined) ?? 'other';
   await api.checkAgain(clusterOf(rig).id, { fault, check: null, nodes: [], subjects: [], sources: [] });
 }
 
 /** Polls the view often, and reads the nodes again every few seconds. */
-async function waitFor(rig: ProofRig, faults: readonly string[], isThere: () => boolean): Promise<boolean> {
+async function waitFor(rig: ProofRig, faults: readonly FaultId[], isThere: () => boolean): Promise<boolean> {
   const needsCheckup = faults.some((id) => entryOf({ id }).healthCheck === 'only');
   const look = async (): Promise<boolean> => {
     if (await until(isThere, needsCheckup ? 0 : 1000, 200).catch(() => false)) return true;

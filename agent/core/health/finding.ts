@@ -1,4 +1,5 @@
 /** A finding is the result of a rule over the facts. The app and the commands have no other type for it. */
+import type { FaultId, FindingId } from './finding-ids.ts';
 
 /** The worst first. `error`: something does not work, or must not be done now. `warning`: it works, at a risk or a cost. */
 export const SEVERITIES = ['error', 'warning', 'info'] as const;
@@ -119,9 +120,10 @@ export interface Quote extends Evidence {
   readonly tool: string;
 }
 
-export interface Finding {
+/** Findings that are not about the health of a cluster, such as those of may-stop, have ids of their own. */
+export interface Finding<Id extends string = FindingId> {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
-  readonly id: string;
+  readonly id: Id;
   readonly severity: Severity;
   /** One sentence that says what is wrong. */
   readonly lead: string;
@@ -156,7 +158,7 @@ export interface Finding {
   /** The findings that this one has caused. They are not listed by themselves. */
   readonly effects?: readonly Finding[];
   /** These come from its entry in faults/catalogue.ts. Findings that are not about the health of a cluster have none. */
-  readonly fault?: string;
+  readonly fault?: FaultId;
   readonly check?: CheckId;
   readonly impact?: Impact;
   readonly fix?: Fix;
@@ -185,7 +187,7 @@ export const withEffects = (found: Finding): Finding[] => [found, ...(found.effe
 
 /** The part of a finding that tells whether its fix has worked. */
 export interface FixTarget {
-  readonly fault: string;
+  readonly fault: FindingId;
   /** The check that the fix restores. Null for advice, with which the check passes anyway. */
   readonly check: CheckId | null;
   readonly nodes: readonly string[];
@@ -211,7 +213,12 @@ export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | Op
   readonly remedy?: Remedy | string | null;
 }
 
-export function finding(id: string, severity: Severity, lead: string, details: Details = {}): Finding {
+export function finding<Id extends string = FindingId>(
+  id: NoInfer<Id>,
+  severity: Severity,
+  lead: string,
+  details: Details = {},
+): Finding<Id> {
   const { evidence = [], nodes = [], remedy = null } = details;
   const { cause, detail, links, ports, quote, resets, resource, summary, workloads } = details;
   return {
@@ -238,7 +245,7 @@ export const withFate = (ids: readonly string[], fate: Fate, nodes?: readonly st
   ids.map((id) => ({ id, fate, ...(nodes && { nodes }) }));
 
 /** Findings of the same severity keep their order. */
-export const worstFirst = <Found extends Finding>(findings: readonly Found[]): Found[] =>
+export const worstFirst = <Found extends Finding<string>>(findings: readonly Found[]): Found[] =>
   findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 
 export const applyRules = <Facts, Found extends Finding>(rules: readonly Rule<Facts, Found>[], facts: Facts): Found[] =>
@@ -256,13 +263,13 @@ export const remedyText = ({ byHand, confirmation, doNot, isTemporary, steps = [
   ].join(' ');
 
 /** The message and the remedy, for one line of text. */
-export const findingText = ({ message, remedy }: Finding): string =>
+export const findingText = ({ message, remedy }: Finding<string>): string =>
   remedy === null ? message : `${message} ${remedyText(remedy)}`;
 
 export const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
 
 /** A sentence for each effect. What a node reports of itself only repeats the cause, so it is left out. */
-export const listEffects = ({ effects = [] }: Finding): string[] => [
+export const listEffects = ({ effects = [] }: Finding<string>): string[] => [
   ...new Set(
     effects.flatMap((effect) => [...(effect.isFromNode ? [] : [firstSentence(effect)]), ...listEffects(effect)]),
   ),

@@ -10,6 +10,7 @@ import { findingKey, isRepairable, remedyText, withEffects, worstFirst, type Fin
 import { runsDaemon } from './observation/host-state.ts';
 import { valueOf } from './observation/observation.ts';
 import { isService, listWorkloads } from './pacemaker/workloads.ts';
+import type { FaultId } from './finding-ids.ts';
 
 /** A guest, as its configuration and its node describe it. */
 export interface ConfiguredGuest {
@@ -49,7 +50,7 @@ export interface WorkloadScene {
 }
 
 /** HA is still at work on the workloads of these faults. */
-const PASSING = ['awaiting-fencing', 'guest-down', 'ha-not-running', 'not-promoted', 'unverified'];
+const PASSING: readonly FaultId[] = ['awaiting-fencing', 'guest-down', 'ha-not-running', 'not-promoted', 'unverified'];
 const WATCH_HEALTH = 'Watch the check "Workloads" in the Health panel.';
 
 const resultsOf = ({ verdict }: Assessment): readonly CheckResult[] =>
@@ -127,7 +128,7 @@ function findReported({ now }: WorkloadScene): MissingWorkloads[] {
     ...[...Map.groupBy(outages, ({ root }) => root)].map(([root, same]) => ({
       ids: [...new Set(same.flatMap(({ ids }) => ids))],
       ...describeFinding(root),
-      isPending: !isHaOff(now) && withEffects(root).some(({ fault = '' }) => PASSING.includes(fault)),
+      isPending: !isHaOff(now) && withEffects(root).some(({ fault = 'other' }) => PASSING.includes(fault)),
     })),
     ...results.flatMap(({ answer, finding, message = '', subjects }) =>
       answer === 'unknown' && finding === undefined

@@ -4,6 +4,7 @@
  */
 import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
 import { wholeAdvice } from './advice-text.ts';
+import { FAULT_IDS, type FindingId } from './finding-ids.ts';
 import { remedyText, type Finding, type Remedy } from './finding.ts';
 import type { ServiceFacts } from './node/facts.ts';
 import { fault, type NodeFinding } from './node/fault.ts';
@@ -93,11 +94,14 @@ export function fileSystemIn(told: AgentFacts['fileSystem']): AgentFacts['fileSy
 }
 
 type Advice = Pick<Remedy, 'byHand' | 'doNot' | 'text'>;
-type TypedField = 'cause' | 'detail' | 'fault' | 'fix' | 'lead' | 'quote' | 'resets' | 'workloads';
+type TypedField = 'cause' | 'detail' | 'fix' | 'lead' | 'quote' | 'resets' | 'workloads';
 
 /** A finding of a health check, as every release stores it in /etc/pve and sends it to an agent for that. */
 export interface StoredFinding
-  extends Pick<Finding, 'id' | 'message' | 'nodes' | 'remedy' | 'severity'>, Partial<Pick<Finding, TypedField>> {
+  extends
+    Pick<Finding<string>, 'id' | 'message' | 'nodes' | 'remedy' | 'severity'>,
+    Partial<Pick<Finding, TypedField>> {
+  readonly fault?: string;
   /** The parts of the remedy. Its own text has all of them, because older releases read nothing else. */
   readonly advice?: Advice;
 }
@@ -116,10 +120,14 @@ function splitRemedy(whole: string): Pick<Finding, 'fix' | 'remedy'> {
   return { remedy: { text, ...(byHand !== undefined && { byHand: capitalize(byHand) }) }, ...(fix && { fix }) };
 }
 
-export function readStoredFinding({ advice, lead, remedy, ...found }: StoredFinding): Finding {
+export function readStoredFinding({ advice, fault: stored, id, lead, remedy, ...found }: StoredFinding): Finding {
   const whole = remedy && remedyText(remedy);
+  const entry = FAULT_IDS.find((known) => known === stored);
   return {
     ...found,
+    // Programs get the id that was stored, also one that this release does not know. It then has the entry `other`.
+    id: id as FindingId,
+    ...(entry && { fault: entry }),
     ...(lead === undefined ? splitMessage(found.message) : { lead }),
     evidence: [],
     ...(advice !== undefined || whole === null ? { remedy: advice ?? null } : splitRemedy(whole)),

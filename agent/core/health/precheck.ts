@@ -14,5 +14,5 @@ interface CheckResult {
 const SEVERITY: Readonly<Record<CheckResult['state'], Severity>> = { pass: 'info', warn: 'warning', fail: 'error' };
 
 /** The detail of a check ends with its remedy. */
-export const findingOfCheck = ({ detail, id, state, title }: CheckResult): Finding =>
+export const findingOfCheck = ({ detail, id, state, title }: CheckResult): Finding<string> =>
   finding(id, SEVERITY[state], detail, { summary: title });

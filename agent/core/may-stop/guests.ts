@@ -1,10 +1,9 @@
 /** Finds out what happens to the guests and services of a node that stops. Pure. */
 import { listed } from '../conf/named-node.ts';
 import type { Effect } from '../health/failure-forecast.ts';
-import type { Finding } from '../health/finding.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { reportKilledGuests, reportKilledResources } from './killed.ts';
-import { costs, fact } from './reasons.ts';
+import { costs, fact, type StopFinding } from './reasons.ts';
 import { spread } from './spread.ts';
 
 const MAX_NAMES = 5;
@@ -24,7 +23,7 @@ const counted = (guests: readonly StopGuest[]): string =>
   `${guests.length} ${guests.length === 1 ? 'guest' : 'guests'}`;
 
 /** `name`: of the node. `hasQuorum`: the other nodes go on, and can take over its guests. */
-export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean): Finding[] {
+export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean): StopFinding[] {
   const { guests, kind, pacemaker, rooms } = facts;
   const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
@@ -38,7 +37,7 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
 const listKilledIds = ({ killed }: StopFacts): number[] => (killed?.sids ?? []).map((sid) => Number(sid.split(':')[1]));
 
 /** A node that is cut off from the cluster may still run guests. */
-export function killedGuests(facts: StopFacts, node: string): Finding[] {
+export function killedGuests(facts: StopFacts, node: string): StopFinding[] {
   const { guests, killed, nodeId, nodes, quorum } = facts;
   if (killed === undefined) return [];
   const named = listKilledIds(facts).map(
@@ -48,7 +47,7 @@ export function killedGuests(facts: StopFacts, node: string): Finding[] {
   return [reportKilledGuests(killed, node, formatGuests(named), isWritable)];
 }
 
-function killedResources(pacemaker: StopFacts['pacemaker'], node: string): Finding[] {
+function killedResources(pacemaker: StopFacts['pacemaker'], node: string): StopFinding[] {
   const effects = typeof pacemaker === 'string' ? [] : (pacemaker ?? []);
   const ids = effects.flatMap(({ name, unmanaged }) => (unmanaged === 'killed' ? name : []));
   return ids.length === 0 ? [] : [reportKilledResources(ids, node)];
@@ -60,7 +59,7 @@ export function guestIn({ guests }: Pick<StopFacts, 'guests'>, vmid: number): st
   return guest === undefined ? `guest ${vmid}` : nameOf(guest);
 }
 
-function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Finding[] {
+function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): StopFinding[] {
   if (guests.length === 0) return [];
   const [leave, their] = guests.length === 1 ? ['leaves', 'it'] : ['leave', 'them'];
   const sentence = `${formatGuests(guests)} ${leave} the cluster with ${name}, unless you migrate ${their} first.`;
@@ -72,7 +71,7 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
   ];
 }
 
-const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
+const unmovableFindings = (guests: readonly StopGuest[]): StopFinding[] =>
   guests.flatMap((one) => {
     if (one.unmovable !== undefined) return fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`);
     return one.unchecked === undefined
@@ -83,7 +82,7 @@ const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
         );
   });
 
-const lack = (left: readonly StopGuest[]): Finding =>
+const lack = (left: readonly StopGuest[]): StopFinding =>
   fact('room', `The other nodes do not have enough memory for ${formatGuests(left)}.`);
 
 function stoppingGuests(
@@ -91,7 +90,7 @@ function stoppingGuests(
   guests: readonly StopGuest[],
   name: string,
   hasQuorum: boolean,
-): Finding[] {
+): StopFinding[] {
   const isBound = ({ ownStorages = [], replicas = [] }: StopGuest): boolean =>
     ownStorages.length > 0 && replicas.length === 0;
   const isHaGuest = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
@@ -132,7 +131,7 @@ function stoppingGuests(
   ];
 }
 
-function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): Finding[] {
+function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): StopFinding[] {
   const movable = stopping.filter(({ unmovable }) => unmovable === undefined);
   if (movable.length === 0) return [];
   const { left } = spread(movable, rooms);
@@ -144,14 +143,14 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   return isKnown ? [fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`)] : [];
 }
 
-function stoppingServices(ids: readonly string[], reason: string): Finding[] {
+function stoppingServices(ids: readonly string[], reason: string): StopFinding[] {
   if (ids.length === 0) return [];
   const [summary, stop] =
     ids.length === 1 ? [`${listed(ids)} stops`, 'stops'] : [`${ids.length} services stop`, 'stop'];
   return [costs('services', summary, `${listed(ids)} ${stop}, because ${reason}.`)];
 }
 
-function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
+function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): StopFinding[] {
   if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
   const managed = pacemaker.filter(
     ({ to, unmanaged }) => unmanaged === undefined || (unmanaged === 'stopped' && to.length > 0),

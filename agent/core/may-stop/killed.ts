@@ -2,8 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import type { KilledGuests } from '../health/cluster/killed-guests.ts';
-import type { Finding } from '../health/finding.ts';
-import { prevents } from './reasons.ts';
+import { prevents, type StopFinding } from './reasons.ts';
 
 function explain(cause: KilledGuests['cause'], node: string): { readonly why: string; readonly fix: string } {
   switch (cause) {
@@ -26,7 +25,7 @@ export function reportKilledGuests(
   node: string,
   names: string,
   isWritable: boolean,
-): Finding {
+): StopFinding {
   const { fix, why } = explain(cause, node);
   const [sid = ''] = sids;
   const isOne = sids.length === 1;
@@ -44,7 +43,7 @@ export function reportKilledGuests(
   );
 }
 
-export function reportKilledResources(ids: readonly string[], node: string): Finding {
+export function reportKilledResources(ids: readonly string[], node: string): StopFinding {
   const isOne = ids.length === 1;
   const them = isOne ? 'it' : 'them';
   return prevents(

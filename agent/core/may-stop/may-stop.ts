@@ -1,10 +1,10 @@
 /** Answers "may this node stop now?", with all reasons for and against. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { findingText, worstFirst, type Finding } from '../health/finding.ts';
+import { findingText, worstFirst } from '../health/finding.ts';
 import type { StopFacts } from './facts.ts';
 import { gateFindings } from './gates/list.ts';
 import { guestFindings, guestIn, killedGuests } from './guests.ts';
-import { costs, fact, prevents } from './reasons.ts';
+import { costs, fact, prevents, type StopFinding } from './reasons.ts';
 import { leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
 export interface StopAnswer {
@@ -12,7 +12,7 @@ export interface StopAnswer {
   /** One line without a full stop: "No: the rest would lose quorum". */
   readonly headline: string;
   /** The worst first. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly StopFinding[];
 }
 
 export function mayStop(facts: StopFacts): StopAnswer {
@@ -28,7 +28,7 @@ export function mayStop(facts: StopFacts): StopAnswer {
   return { answer, headline, findings: found };
 }
 
-function findings(facts: StopFacts): readonly Finding[] {
+function findings(facts: StopFacts): readonly StopFinding[] {
   const { kind, nodeId, nodes, underWay } = facts;
   if (facts.isUnreachable === true)
     return [
@@ -57,7 +57,7 @@ function findings(facts: StopFacts): readonly Finding[] {
 }
 
 /** A pause of the engine harms no work. Ceph does not depend on the ring, so its daemons stop only with the machine. */
-function workFindings(facts: StopFacts, name: string): Finding[] {
+function workFindings(facts: StopFacts, name: string): StopFinding[] {
   const { kind, work } = facts;
   if (work === undefined || kind === 'pause') return [];
   const node = { name, guestOf: (vmid: number) => guestIn(facts, vmid) };
@@ -65,7 +65,7 @@ function workFindings(facts: StopFacts, name: string): Finding[] {
 }
 
 /** A fault of this node alone goes with it when it leaves the cluster. */
-const clusterFaults = ({ faults = [], kind }: StopFacts, name: string): Finding[] =>
+const clusterFaults = ({ faults = [], kind }: StopFacts, name: string): StopFinding[] =>
   faults
     .filter(({ nodes }) => kind !== 'leave' || nodes.length === 0 || nodes.some((one) => one !== name))
     .map(({ message, severity }) =>

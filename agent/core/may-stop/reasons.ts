@@ -1,13 +1,46 @@
 /** Makes the findings for and against stopping a node. */
 import { finding, type Finding } from '../health/finding.ts';
 
+/** Programs read these from `pvecm may-stop --json`. */
+export type StopFindingId =
+  | 'away'
+  | 'backup'
+  | 'behind'
+  | 'ceph'
+  | 'change'
+  | 'cluster'
+  | 'disks'
+  | 'drbd'
+  | 'guests'
+  | 'killed'
+  | 'links'
+  | 'nodes'
+  | 'packages'
+  | 'quorum'
+  | 'removal'
+  | 'replica'
+  | 'replication'
+  | 'repository'
+  | 'room'
+  | 'services'
+  | 'stale-lock'
+  | 'store-failed'
+  | 'unknown'
+  | 'witness';
+
+export type StopFinding = Finding<StopFindingId>;
+
 /** The node must not stop now. `summary`: the clause for the headline, when this is the first finding. */
-export const prevents = (id: string, summary: string, message: string, remedy: string | null = null): Finding =>
-  finding(id, 'error', message, { summary, remedy });
+export const prevents = (
+  id: StopFindingId,
+  summary: string,
+  message: string,
+  remedy: string | null = null,
+): StopFinding => finding(id, 'error', message, { summary, remedy });
 
 /** Something stops with the node. */
-export const costs = (id: string, summary: string, message: string, remedy: string | null = null): Finding =>
+export const costs = (id: StopFindingId, summary: string, message: string, remedy: string | null = null): StopFinding =>
   finding(id, 'warning', message, { summary, remedy });
 
 /** It is good to know. */
-export const fact = (id: string, message: string): Finding => finding(id, 'info', message);
+export const fact = (id: StopFindingId, message: string): StopFinding => finding(id, 'info', message);

@@ -3,7 +3,6 @@ import { listNames } from '../conf/named-node.ts';
 import type { NodeFacts } from '../health/cluster/facts.ts';
 import { countTolerated, partWithout } from '../health/cluster/node-loss.ts';
 import { listStoreFaults } from '../health/cluster/store-faults.ts';
-import type { Finding } from '../health/finding.ts';
 import {
   explainStoreFaults,
   adviseOnStoreFaults,
@@ -12,14 +11,14 @@ import {
 } from '../health/node/store-fault.ts';
 import { majorityOf } from '../quorum/majority.ts';
 import type { StopFacts } from './facts.ts';
-import { costs, fact, prevents } from './reasons.ts';
+import { costs, fact, prevents, type StopFinding } from './reasons.ts';
 
 const votesWords = (votes: number, expected: number, needed: number): string =>
   `${votes} of ${expected} ${expected === 1 ? 'vote' : 'votes'}, ${needed} needed`;
 
 const isWorking = ({ state }: NodeFacts): boolean => state !== 'absent';
 
-export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
+export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
   const { hasFiles, nodes, quorum, writeFault } = facts;
   const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
@@ -56,7 +55,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), ...notes];
 }
 
-const preventedByStores = (name: string, faults: readonly StoreFault[]): Finding =>
+const preventedByStores = (name: string, faults: readonly StoreFault[]): StopFinding =>
   prevents(
     'store-failed',
     `${listNames(faults)} cannot store changes to /etc/pve`,
@@ -72,7 +71,7 @@ function lackingQDevice({ quorum: { witness }, witnessAway }: StopFacts, staying
 }
 
 /** Counts the votes as if the node had left the cluster, which then expects fewer. */
-export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
+export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
   const others = nodes.filter((one) => one.nodeId !== nodeId);
   const sum = (some: readonly NodeFacts[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const present = sum(others.filter(isWorking));
@@ -89,7 +88,7 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
 }
 
 /** Reports problems of the nodes that stay on. */
-export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
+export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
   const { linksDown, nodes, witnessAway } = facts;
   const others = nodes.filter((one) => one.nodeId !== nodeId);
   const after = partWithout(facts, [nodeId], true);

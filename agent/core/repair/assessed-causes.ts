@@ -6,9 +6,16 @@ import type { ClusterEvidence } from './evidence.ts';
 import { dependsOnKeptData, toCause } from './fixes.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
 import { listSecondCopyStops } from './second-copies.ts';
+import type { FindingId } from '../health/finding-ids.ts';
 
 /** The planner sees only the symptoms of these. */
-const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider', 'node-held']);
+const ROOT_CAUSES: ReadonlySet<FindingId> = new Set([
+  'split-brain',
+  'forked-nodelist',
+  'running-twice',
+  'no-quorum-provider',
+  'node-held',
+]);
 
 /** The planner has no step for a process that hangs or a disk that fails. */
 const isOutage = (found: Finding): boolean =>

@@ -5,9 +5,10 @@
 import { listed } from '../conf/named-node.ts';
 import { firstSentence, type Finding } from '../health/finding.ts';
 import type { CauseKind, RepairCause } from './plan-types.ts';
+import type { FaultId } from '../health/finding-ids.ts';
 
 /** The entries of the catalogue that each released kind of cause stands for. */
-export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[]>>> = {
+export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly FaultId[]>>> = {
   'invalid-file': ['invalid-conf', 'restart-risk'],
   'unloaded-edit': ['restart-risk', 'drift', 'tree-drift', 'stale'],
   'files-differ': ['stranded', 'restart-risk', 'drift', 'tree-drift', 'stale'],
@@ -28,7 +29,7 @@ export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[
 
 const selectFindings = (findings: readonly Finding[], cause: RepairCause): Finding[] =>
   findings.flatMap((found) =>
-    FAULTS_OF_KIND[cause.kind]?.includes(found.fault ?? '') === true &&
+    FAULTS_OF_KIND[cause.kind]?.includes(found.fault ?? 'other') === true &&
     found.nodes.some((name) => cause.nodes.includes(name))
       ? found
       : selectFindings(found.effects ?? [], cause),

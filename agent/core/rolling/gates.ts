@@ -1,10 +1,10 @@
 /** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
 import { isCausedBy } from '../health/faults/catalogue.ts';
-import type { Finding } from '../health/finding.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
 import { nodeIn, type Replies, type SeenCluster } from './facts.ts';
 import { haStateOf } from './placement.ts';
+import type { StopFinding } from '../may-stop/reasons.ts';
 
 /** A fault stops a run only when it is new. `key` stays the same while the fault lasts, whatever its text measures. */
 export interface Fault {
@@ -69,10 +69,10 @@ export function clusterObstacles(seen: SeenCluster): string[] {
 }
 
 /** A warning counts against a stop, because it means a node that is cut off, or a Ceph that is not clean. */
-export const isAgainst = ({ id, severity }: Finding): boolean => severity !== 'info' || id === 'unknown';
+export const isAgainst = ({ id, severity }: StopFinding): boolean => severity !== 'info' || id === 'unknown';
 
 /** The answer of may-stop for the empty node: votes, links and the QDevice. */
-export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', Finding[]> {
+export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', StopFinding[]> {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };
   const { findings } = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' });

@@ -5,6 +5,7 @@ import { checkAgain } from '../drivers/repair/check-fixes.ts';
 import { reviewRepair, startRepair } from '../drivers/repair/run-repair.ts';
 import { starts, type Calls } from './call.ts';
 import { confText, id } from './schemas.ts';
+import type { FindingId } from '../../../agent/core/health/finding-ids.ts';
 
 const request = z.object({
   text: confText.optional(),
@@ -18,7 +19,11 @@ const request = z.object({
 
 const names = z.array(z.string().max(1000)).max(10_000);
 const target = z.object({
-  fault: z.string().max(255),
+  // A finding of another release may have an id that this one does not know.
+  fault: z
+    .string()
+    .max(255)
+    .transform((fault) => fault as FindingId),
   check: z.union([z.null(), z.enum(CHECK_IDS)]),
   nodes: names,
   subjects: names,

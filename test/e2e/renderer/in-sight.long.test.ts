@@ -217,7 +217,7 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
         engineHears: null,
       })),
   );
-  const lossy = { ...finding('loss', 'error', 'Packets are lost.'), link: 0, hosts: [] };
+  const lossy = { ...finding<'loss'>('loss', 'error', 'Packets are lost.'), link: 0, hosts: [] };
   const tested: Snapshot = {
     ...snapshot,
     networkTests: [

@@ -172,7 +172,14 @@ test('fewer votes need a confirmation for each node, and are refused while one o
   );
 });
 
-const FAILED = { check: 'workloads', needs: [], severity: 'error', impact: 'service', explanation: '' } as const;
+const FAILED = {
+  check: 'workloads',
+  needs: [],
+  severity: 'error',
+  impact: 'service',
+  explanation: '',
+  fixSummary: '',
+} as const;
 const failedGuest = reportFault(
   { ...FAILED, id: 'guest-failed' },
   {

@@ -7,6 +7,7 @@ import { cutOff } from '../../broken-states/corosync-faults.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import type { Host } from '../../hosts/lab/host.ts';
 import { checkMember, clusterOf, finishOperation, OPERATION_MS, type AgentRig } from '../agent-rig.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 import type { Proof } from '../proof.ts';
 import { onThirdNode } from './agent-services.ts';
 
@@ -106,7 +107,7 @@ const damagedProgram = onThirdNode(
 );
 
 /** Without its program, the node does not rejoin after a reboot. */
-export const deletedAgent = (...effects: string[]): AgentProof => ({
+export const deletedAgent = (...effects: FaultId[]): AgentProof => ({
   faults: ['agent-missing', ...effects],
   async provoke({ nodes }) {
     // rm fails with "Directory not empty" if the running agent writes a file at that moment, so repeat it until it succeeds.

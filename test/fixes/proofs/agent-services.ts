@@ -8,11 +8,12 @@ import { waitFor } from '../../broken-states/fault.ts';
 import { checkMember, clusterOf, TREE_MB, type AgentRig } from '../agent-rig.ts';
 import { assertProtectsFirst, expectAlarm } from '../forced-quorum.ts';
 import type { Proof } from '../proof.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 type AgentProof = Proof<AgentRig>;
 
 /** The third node has the fault, and must be a working member after the fix. */
-export const onThirdNode = (fault: string, script: string, more: Partial<AgentProof> = {}): AgentProof => ({
+export const onThirdNode = (fault: FaultId, script: string, more: Partial<AgentProof> = {}): AgentProof => ({
   faults: [fault],
   provoke: async ({ nodes }) => void (await nodes[2].runOnConsole(script)),
   verify: ({ nodes }) => checkMember(nodes[2]),

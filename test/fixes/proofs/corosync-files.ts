@@ -15,6 +15,7 @@ import {
   type CorosyncProof,
   type CorosyncRig,
 } from '../corosync-rig.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 const KEY = '/etc/corosync/authkey';
 
@@ -61,7 +62,7 @@ export const OTHER_CIPHER: CorosyncProof = {
   },
 };
 
-const completeEdit = (fault: string): CorosyncProof => ({
+const completeEdit = (fault: FaultId): CorosyncProof => ({
   faults: [fault, 'stale'],
   provoke: async ({ last }) => void (await last.runOnConsole(setOnDisk('max_messages', 19))),
   async byHand(rig) {

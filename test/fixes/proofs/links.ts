@@ -14,6 +14,7 @@ import {
   type CorosyncProof,
   type CorosyncRig,
 } from '../corosync-rig.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 /** Repair changes no network. It names the fault, and prints the command. */
 const networkFault = (title: RegExp, script: string, undo: string): CorosyncProof => ({
@@ -60,7 +61,7 @@ const moveTo = (address: string): string =>
   `sed -i 's|^Address=.*|Address=${address}/24|' /etc/systemd/network/20-net10.network
 networkctl reload && ${waitFor(`ip address show net10 | grep -qw ${address}`, 20)}`;
 
-const newAddress = (fault: string, address: string): CorosyncProof => ({
+const newAddress = (fault: FaultId, address: string): CorosyncProof => ({
   faults: [fault],
   async provoke(rig) {
     await rig.last.runOnConsole(`${fault === 'stopped' ? stopStack(rig) : ''}\n${moveTo(address)}`);

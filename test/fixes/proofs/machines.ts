@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import { installPackages } from '../corosync-rig.ts';
 import type { Proof } from '../proof.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 type MachineProof = Proof<SbdCluster>;
 
@@ -12,7 +13,7 @@ const MOUNT = `mkdir -p ${FOLDER} && mount -t tmpfs -o size=20m small ${FOLDER}`
 const UNMOUNT = `umount ${FOLDER}; rmdir ${FOLDER}`;
 const WRITE = `head -c 2M /dev/zero > ${FOLDER}/probe; code=$?; rm -f ${FOLDER}/probe; exit $code`;
 
-const filledDisk = (fault: string, index: 0 | 1, size: string): MachineProof => ({
+const filledDisk = (fault: FaultId, index: 0 | 1, size: string): MachineProof => ({
   faults: [fault],
   provoke: async ({ nodes }) =>
     void (await nodes[index].run(
@@ -51,7 +52,7 @@ export const MACHINES: readonly MachineProof[] = [
 ];
 
 /** The mirror has one version of each package, so dpkg is told that an older one is installed. */
-const outdated = (faults: readonly string[], name: string, version: string): MachineProof => ({
+const outdated = (faults: readonly FaultId[], name: string, version: string): MachineProof => ({
   faults,
   provoke: async ({ nodes }) =>
     void (await nodes[2].run(
@@ -61,7 +62,7 @@ const outdated = (faults: readonly string[], name: string, version: string): Mac
 });
 
 /** The real package is the fix for a file in which `script` has lowered the version. */
-const upgraded = (fault: string, name: string, script: string, readVersion: string): MachineProof => ({
+const upgraded = (fault: FaultId, name: string, script: string, readVersion: string): MachineProof => ({
   faults: [fault],
   async provoke({ nodes: [, other, last] }) {
     if ((await last.attempt(readVersion)).code !== 0) await installPackages({ last }, [other, last], name);

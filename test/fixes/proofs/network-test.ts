@@ -5,6 +5,7 @@ import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import { dropping } from '../../node/provoked-faults.ts';
 import type { Proof } from '../proof.ts';
 import { clusterIdOf, finish } from '../through-app.ts';
+import { FAULT_OF_RULE } from '../../../agent/core/health/network/rules.ts';
 
 export async function runNetworkTest({ app }: SbdCluster): Promise<readonly Finding[]> {
   const request = {
@@ -17,7 +18,9 @@ export async function runNetworkTest({ app }: SbdCluster): Promise<readonly Find
   };
   await finish(app, app.api.testNetwork(request));
   // A busy machine delays packets, and leaves paths unmeasured.
-  return (app.snapshot().networkTests[0]?.findings ?? []).filter(({ id }) => !['peaks', 'unmeasured'].includes(id));
+  return (app.snapshot().networkTests[0]?.findings ?? [])
+    .filter(({ id }) => id !== 'peaks' && id !== 'unmeasured')
+    .map((found) => ({ ...found, id: FAULT_OF_RULE[found.id] }));
 }
 
 const setPrefix = (from: number, to: number): string =>

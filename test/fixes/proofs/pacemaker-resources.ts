@@ -18,6 +18,7 @@ import {
   whileFailing,
   type PcsRig,
 } from '../pcs-rig.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 type PcsProof = Proof<PcsRig>;
 
@@ -256,7 +257,7 @@ const STANDBY: PcsProof = {
   restore: (rig) => remove(rig, 'print'),
 };
 
-const setProperty = (fault: string, name: string): PcsProof => ({
+const setProperty = (fault: FaultId, name: string): PcsProof => ({
   faults: [fault],
   provoke: async (rig) => void (await run(rig, `crm_attribute --name ${name} --update true`)),
   verify: (rig) => check(rig, `crm_mon -1 --output-as=xml | grep -q ' ${name}="false"' && ${runsOn('app')}`),

@@ -1,9 +1,10 @@
 /** The entries about Corosync and its hosts that need programs or devices which the test hosts lack. */
 import type { Unprovoked } from '../proof.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 const NO_COROSYNC_2 = 'Debian 12 and 13 have only Corosync 3.';
 
-const onBond = (fault: string): Unprovoked => ({
+const onBond = (fault: FaultId): Unprovoked => ({
   fault,
   reason: 'The test hosts share one kernel, which may have no bonding driver.',
   source: 'Proxmox VE 9 administration guide, section 5.7.2, "Corosync Over Bonds"',
@@ -25,5 +26,5 @@ export const UNPROVOKED: readonly Unprovoked[] = [
     reason: 'The test hosts have no pve-manager package that could be upgraded.',
     source: 'Proxmox VE 9 administration guide, the requirements of online migration',
   },
-  ...['bond-mode', 'bond-lacp-slow', 'bond-members', 'bond-only-link'].map(onBond),
+  ...(['bond-mode', 'bond-lacp-slow', 'bond-members', 'bond-only-link'] as const).map(onBond),
 ];

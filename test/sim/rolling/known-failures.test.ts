@@ -145,7 +145,7 @@ describe('a run', () => {
 
   test('does not wait for a warning that was there before, and asks about a new one', async () => {
     const world = cluster();
-    world.findings.push(finding('ceph-health', 'warning', 'A daemon has crashed last week.'));
+    world.findings.push(finding('other', 'warning', 'A daemon has crashed last week.'));
     const sim = await SimulatedRun.begin(world, FIRST);
     world.findings.push(NEW_FINDING);
     assert.deepEqual([(await sim.lead()).pause?.reason, reboots(world)], [NEW_FINDING.message, [1, 0, 0]]);
@@ -262,7 +262,9 @@ describe('a run', () => {
 describe('a cluster without our agent', () => {
   test('goes on while its nodes differ in the versions that the run updates', async () => {
     const sim = await SimulatedRun.begin(cluster(), { kind: 'update' });
-    sim.world.findings = ['mixed-proxmox', 'mixed-pacemaker'].map((id) => finding(id, 'warning', 'They differ.'));
+    sim.world.findings = (['mixed-proxmox', 'mixed-pacemaker'] as const).map((id) =>
+      finding(id, 'warning', 'They differ.'),
+    );
     await endsWell(sim);
   });
 

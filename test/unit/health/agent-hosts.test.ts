@@ -13,6 +13,7 @@ import type { HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { HostSources } from '../../../electron/host/fleet/host-sources.ts';
 import { conf, NAMES, observe, pacemaker, partition, recorded, said } from '../adopted/recorded-cluster.ts';
 import { report, view } from '../app/node-reports.ts';
+import type { NodeFindingId } from '../../../agent/core/health/finding-ids.ts';
 
 type Answers = Record<string, Answer | string>;
 
@@ -87,7 +88,7 @@ test('the rules for keys and units fire on a host with our agent', () => {
 });
 
 test('reboot safety is unknown for a node whose pmxcfs does not start, and passes for one that was only stopped', () => {
-  const answersWith = (id: string): string[] | undefined => {
+  const answersWith = (id: NodeFindingId): string[] | undefined => {
     const told = { ...reportOf(3, [3]), findings: [fault('engine', id, 'pmxcfs is not running')] };
     const files = {
       'host-names': '',
@@ -99,7 +100,7 @@ test('reboot safety is unknown for a node whose pmxcfs does not start, and passe
       .find((check) => check.id === 'reboot')
       ?.results.map(({ answer, subjects }) => `${answer} ${subjects.join()}`);
   };
-  for (const id of ['database-damaged', 'failed', 'starting'])
+  for (const id of ['database-damaged', 'failed', 'starting'] as const)
     assert.deepEqual(answersWith(id), ['unknown db3', 'yes db1,db2']);
   assert.deepEqual(answersWith('stopped'), ['yes db1,db2,db3']);
 });

@@ -156,7 +156,7 @@ test('no finding and no refusal names a command that the type of cluster lacks',
       'keys-differ',
       'no-quorum',
       'node-absent',
-    ])
+    ] as const)
       assert.ok(ids.has(id), `${type} has no finding ${id}`);
     const refusals = drafts.flatMap((draft) => [IDS, [1, 2], [1]].flatMap((ring) => listRefusals(type, draft, ring)));
     assert.match(refusals.join(), /would be cut off/);

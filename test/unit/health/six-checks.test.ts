@@ -8,6 +8,7 @@ import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { facts, NAMES, pacemaker, partition, reportOf, STOPPED } from '../adopted/recorded-cluster.ts';
+import { readStoredFinding } from '../../../agent/core/health/older-findings.ts';
 
 /** `hosts`: the answers of db1, db2 and db3. */
 function assess(hosts: readonly Record<string, Answer | null>[], isLive = true): ClusterState {
@@ -71,7 +72,13 @@ test('the headline leads with the cause of the worst harm and names the other ha
 test('an error that the catalogue does not know still fails a check', () => {
   const { facts: cluster, health } = assess(HEALTHY);
   const { checks, level } = verdictOf(cluster, health.checks, [
-    finding('from-a-later-release', 'error', 'It is broken.'),
+    readStoredFinding({
+      id: 'from-a-later-release',
+      severity: 'error',
+      message: 'It is broken.',
+      nodes: [],
+      remedy: null,
+    }),
   ]);
   assert.deepEqual([checks.some(({ answer }) => answer === 'no'), level], [true, 'at-risk']);
 });

@@ -18,10 +18,19 @@ import { absent, known } from '../../../agent/core/health/observation/observatio
 import { withFixes } from '../../../agent/core/repair/fixes.ts';
 import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 function createFinding(id: string, check: Fault['check'], more: Partial<Remedy> = {}, own: Partial<Occurrence> = {}) {
   const remedy = { text: 'Do this.', steps: [{ node: 'n2', title: `Fix ${id}`, command: `fix-${id}` }], ...more };
-  const entry = { id, check, needs: [], severity: 'error', impact: 'service', explanation: '' } as const;
+  const entry = {
+    id: id as FaultId,
+    check,
+    needs: [],
+    severity: 'error',
+    impact: 'service',
+    explanation: '',
+    fixSummary: '',
+  } as const;
   return reportFault(entry, { message: `${id} is broken.`, nodes: ['n2'], remedy, ...own });
 }
 
@@ -137,7 +146,7 @@ test('a fix has worked only when its finding is gone, its node responds, and its
   const evaluate = (found: Finding) =>
     evaluateFix(toFixTarget(found), { assessment: cluster.evidence().assessment, checkup: null });
   const keys = annotate(finding('keys-differ', 'error', '', { nodes: ['n3'] }), entryOf({ id: 'keys-differ' }));
-  const other = { ...keys, fault: 'other' };
+  const other = { ...keys, fault: 'other' } as const;
   assert.deepEqual([evaluate(keys), evaluate(other)], [{ state: 'fixed' }, { state: 'fixed' }]);
   FAULTS['other key'](cluster, cluster.node(2));
   assert.deepEqual([evaluate(keys).state, evaluate(other).state], ['remains', 'fails']);

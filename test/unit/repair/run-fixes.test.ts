@@ -12,16 +12,17 @@ import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/ado
 import { collectEvidence, listLogins } from '../../../electron/host/drivers/repair/collect-evidence.ts';
 import { listFixSteps } from '../../../electron/host/drivers/repair/run-fixes.ts';
 import { readSample } from '../app/capture-samples.ts';
+import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
 /** Plans one fix for each of these faults, of which the capture has keys-differ and fencing-disabled. Resolves to the error of the repair. */
-async function failRepair(context: TestContext, faults: readonly string[], { missesOnce = false } = {}) {
+async function failRepair(context: TestContext, faults: readonly FaultId[], { missesOnce = false } = {}) {
   const captures = new OpenCaptures(tmpdir(), () => undefined);
   context.after(() => captures.closeAll());
   const clusterId = await captures.open([{ name: 'a.capture', text: readSample('pacemaker') }]);
   const scope = captures.scopeOf('planRepair', [clusterId]) ?? assert.fail();
   const evidence = await collectEvidence(scope.fleet, clusterId);
   const real = evidence.assessment.findings.find(({ fault }) => fault === 'keys-differ') ?? assert.fail();
-  const withStep = (fault: string): Finding => ({
+  const withStep = (fault: FaultId): Finding => ({
     ...real,
     fault,
     fix: 'steps',
@@ -66,8 +67,8 @@ test('a step that exits 0 and changes nothing ends as a failure', async (context
 });
 
 test('a fix whose fault is gone is not run, and a failure names it', async (context) => {
-  const { message, ran } = await failRepair(context, ['keys-differ', 'gone']);
-  assert.match(message, /^The check does not pass\. The repair skipped "Fix gone", because/);
+  const { message, ran } = await failRepair(context, ['keys-differ', 'clock']);
+  assert.match(message, /^The check does not pass\. The repair skipped "Fix clock", because/);
   assert.deepEqual(ran, ['fix-keys-differ']);
 });
 

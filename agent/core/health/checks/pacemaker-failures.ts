@@ -16,6 +16,7 @@ import {
   quoteFailures,
   SHOW_STATUS,
 } from './pacemaker-words.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 /** From this count on, restarts are no longer single events. */
 const REPEATED = 3;
@@ -69,7 +70,7 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
     });
   });
 
-const ABOUT_FAILURES = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
+const ABOUT_FAILURES: readonly FaultId[] = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
 
 /** `found`: the other findings. They already say what has failed where a resource is down, or cannot fail over. */
 export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly Finding[]): Finding[] {
@@ -78,7 +79,7 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
   const named = new Set(
     found
       .flatMap(withEffects)
-      .flatMap(({ check, fault = '', subjects = [] }) =>
+      .flatMap(({ check, fault = 'other', subjects = [] }) =>
         check === 'workloads' || ABOUT_FAILURES.includes(fault) ? subjects : [],
       ),
   );

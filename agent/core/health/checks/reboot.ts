@@ -13,6 +13,7 @@ import { hasAgent, hasSystemd, isProxmox, runsPacemaker } from '../observation/h
 import { valueOf } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { checkOwnNames } from './own-names.ts';
+import type { NodeFindingId } from '../finding-ids.ts';
 
 export const NOT_ENABLED: Fault = {
   id: 'not-enabled',
@@ -106,7 +107,7 @@ const isVerified = ({ observation: { diskConf, hostNames, keyDigest, units } }: 
   [diskConf, hostNames, keyDigest, units].every((fact) => fact !== undefined && fact.state !== 'unreadable');
 
 /** The faults that a node reports while one of its programs exits at each start, or has yet to start. */
-const FAILED_STARTS = ['database-damaged', 'failed', 'starting', 'not-mounted', 'port-taken'];
+const FAILED_STARTS: readonly NodeFindingId[] = ['database-damaged', 'failed', 'starting', 'not-mounted', 'port-taken'];
 
 /** A reboot may end such a failure or repeat it. A service that was only stopped starts again. */
 function hasFailedService({ faults, observation }: LiveNode): boolean {

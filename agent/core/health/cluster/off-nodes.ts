@@ -7,6 +7,7 @@ import type { Facts } from './facts.ts';
 import { listConfirming, type AssessedNode, type Scene } from './nodes.ts';
 import type { Reporter } from './identify.ts';
 import { findPacemakerStatus } from './workloads.ts';
+import type { FindingId } from '../finding-ids.ts';
 
 /** Identifies a node. Two clusters may have the same name, so one of the addresses must match too. */
 export interface MarkedNode {
@@ -95,7 +96,7 @@ export const withOffMarks = <R extends Reporter>(
   });
 
 /** These notes only say that the app has no connection to a node. */
-const CONNECTION_NOTES = ['unreachable', 'unseen'];
+const CONNECTION_NOTES: readonly FindingId[] = ['unreachable', 'unseen'];
 
 /** Drops or lowers the findings that only repeat that nodes are off. Every other finding about such a node stays. */
 export function excuseOffNodes(findings: readonly Finding[], { cluster }: Facts): Finding[] {

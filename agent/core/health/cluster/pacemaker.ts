@@ -7,6 +7,7 @@ import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
 import type { Facts } from './facts.ts';
 import { isAgentCluster } from './hosts.ts';
 import { findPacemakerStatus } from './workloads.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 export interface PacemakerCluster {
   readonly status: PacemakerStatus;
@@ -24,7 +25,7 @@ export interface PacemakerCluster {
   /** The node that runs the commands of a fix. */
   readonly runner: string;
   /** The last assessment had one of these faults about this resource. It stays until the scheduler has answered again. */
-  wasReported(resource: string, ...ids: readonly string[]): boolean;
+  wasReported(resource: string, ...ids: readonly FaultId[]): boolean;
   /** Converts Pacemaker's name of a node to ours. They differ where corosync.conf has no names. */
   nameOf(node: string): string;
   /** Null for a node that does not respond. */
@@ -100,7 +101,8 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     unchangedMs: newest.confirmedMs - newest.sinceMs,
     isOurs: isAgentCluster(facts),
     usesPcs: observations.some(({ software }) => valueOf(software)?.toolSigns.includes('pcs')),
-    wasReported: (resource, ...ids) => about(shownBefore, [resource]).some(({ fault = '' }) => ids.includes(fault)),
+    wasReported: (resource, ...ids) =>
+      about(shownBefore, [resource]).some(({ fault = 'other' }) => ids.includes(fault)),
     nameOf: (node) => findNode(node)?.name ?? node,
     observationOf(node) {
       const { host } = findNode(node) ?? {};

@@ -16,6 +16,7 @@ import {
 } from '../topology/cabling.ts';
 import { findCabling } from '../topology/node-cabling.ts';
 import { reportFault, type Occurrence } from './fault.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 export interface CabledNode extends NodeCabling {
   readonly nodeId: number;
@@ -214,7 +215,7 @@ function listCabledNodes(facts: Facts): CabledNode[] {
   return cabled;
 }
 
-const entry = (id: string, severity: Severity, rule: CablingRule, explanation: string, fixSummary: string) =>
+const entry = (id: FaultId, severity: Severity, rule: CablingRule, explanation: string, fixSummary: string) =>
   ({
     id,
     check: 'quorum',

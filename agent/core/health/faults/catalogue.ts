@@ -96,6 +96,7 @@ const UNKNOWN_FAULT: Fault = {
   impact: 'advice',
   isLasting: true,
   explanation: 'Another release has reported this fault.',
+  fixSummary: 'Follow the advice in the finding.',
 };
 
 /** A stored finding of a health check has only its released id, which stands for the first entry that has it. */

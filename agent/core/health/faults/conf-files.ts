@@ -28,6 +28,7 @@ import {
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
 import { describeUnloadedSettings, whyRestartFails } from '../cluster/next-restart.ts';
 import { strandedOf } from '../cluster/stranded.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 /** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
 function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
@@ -248,7 +249,7 @@ const SPREAD_S = 8;
 
 /** While a change from /etc/pve spreads, only a finding from before it counts. */
 const onceSpread =
-  (id: string, find: (facts: Facts, hosts: readonly HostFacts[]) => Occurrence[]): NonNullable<Fault['find']> =>
+  (id: FaultId, find: (facts: Facts, hosts: readonly HostFacts[]) => Occurrence[]): NonNullable<Fault['find']> =>
   (hosts, facts) => {
     const isSpreading = hosts.some(
       ({ observation: { atMs, diskConf, sharedConf } }) =>

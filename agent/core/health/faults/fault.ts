@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import type { ChangeEffect, Facts, HostFacts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { finding, type CheckId, type Details, type Finding, type Fix, type Impact, type Severity } from '../finding.ts';
+import type { FaultId, FindingId } from '../finding-ids.ts';
 import type { FactName } from '../observation/observation.ts';
 
 /** One case of a fault. It may have another severity or fix than its entry says. */
@@ -15,9 +16,9 @@ export interface Occurrence extends Details, Pick<Finding, 'subjects'> {
 }
 
 export interface Fault {
-  readonly id: string;
+  readonly id: FaultId;
   /** The id that an earlier release gave to this fault. Findings keep that id, because programs rely on it. */
-  readonly releasedId?: string;
+  readonly releasedId?: FindingId;
   /** The check that it fails, or puts at risk. */
   readonly check: CheckId;
   /** `find` gets only the hosts on which none of these facts is unreadable. */
@@ -32,7 +33,7 @@ export interface Fault {
   /** The effects of a running change that cause it on purpose. With `never` it also overrides the bar of a trial. */
   readonly during?: readonly ChangeEffect[] | 'never';
   /** The ids of the faults that it causes. Their findings on the same nodes or subjects are shown below its own. */
-  readonly explains?: readonly string[];
+  readonly explains?: readonly FaultId[];
   /**
    * An error of the check "Shared configuration" blocks all changes of the cluster, unless this is set. Set it for a fault that ends by
    * itself, that affects only the mount or the guests, or that blocks changes with a message of its own.
@@ -47,7 +48,7 @@ export interface Fault {
   /** The description of this fault in manual/findings.md. */
   readonly explanation: string;
   /** Its fix in manual/findings.md, in Markdown. It must describe the remedy that its findings have. */
-  readonly fixSummary?: string;
+  readonly fixSummary: string;
   /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
   readonly fix?: Exclude<Fix, 'commands' | 'steps'>;
   /** Repair runs its steps before those of the planner, because it hides facts or would make those steps fail. */

@@ -8,6 +8,7 @@ import { hasAgent } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Occurrence } from './fault.ts';
 import { onDemand, onEachHost, type Entry, seconds, verbFor, type Hosts } from './on-demand.ts';
+import type { NodeFindingId } from '../finding-ids.ts';
 
 const MIB = 1024 * 1024;
 /** A disk is nearly full below both. */
@@ -39,7 +40,7 @@ const remount = (folder: string, node: string): Remedy => ({
 });
 
 const unwritable = (
-  id: string,
+  id: NodeFindingId,
   state: string,
   advise: (folder: string, node: string) => Remedy,
 ): Omit<Entry, 'fixSummary'> => ({

@@ -8,6 +8,7 @@ import type { Evidence, Finding } from '../finding.ts';
 import { settledValueOf } from '../observation/settled.ts';
 import { reportFault, type Fault } from './fault.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
+import type { FindingId } from '../finding-ids.ts';
 
 const NAME = {
   check: 'reboot',
@@ -151,7 +152,7 @@ function findDifference(resolvers: readonly Resolver[], name: string): Finding[]
 export const checkRingNames = (
   resolvers: readonly Resolver[],
   names: readonly string[],
-  isReported: (node: string, id: string) => boolean,
+  isReported: (node: string, id: FindingId) => boolean,
 ): Finding[] =>
   names.flatMap((name) => [
     ...[...Map.groupBy(resolvers, (node) => findProblem(node, name, 'first'))].flatMap(([problem, all]) => {

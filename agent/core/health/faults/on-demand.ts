@@ -1,6 +1,7 @@
 /** The parts that are shared by the entries which only a health check runs. */
 import { model, parse, type CorosyncConf } from '../../conf/index.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
+import type { FaultId } from '../finding-ids.ts';
 import { valueOf, type Fact } from '../observation/observation.ts';
 import type { OnDemandValues } from '../observation/on-demand.ts';
 import { onNodes, type Fault, type Occurrence } from './fault.ts';
@@ -12,13 +13,20 @@ const ON_DEMAND = {
   impact: 'advice',
 } as const;
 
-export type Entry = Partial<Fault> & Pick<Fault, 'explanation'>;
+export type Entry = Partial<Fault> & Pick<Fault, 'explanation' | 'fixSummary'>;
 
 /** Completes these entries, whose keys are their ids. By default each is a warning that leaves its check passed. */
 export const onDemand = (
   defaults: Partial<Fault> & Pick<Fault, 'check'>,
-  entries: Readonly<Record<string, Entry>>,
-): Fault[] => Object.entries(entries).map(([id, entry]) => ({ id, needs: [], ...ON_DEMAND, ...defaults, ...entry }));
+  entries: Readonly<Partial<Record<FaultId, Entry>>>,
+): Fault[] =>
+  (Object.entries(entries) as [FaultId, Entry][]).map(([id, entry]) => ({
+    id,
+    needs: [],
+    ...ON_DEMAND,
+    ...defaults,
+    ...entry,
+  }));
 
 /** A health check has added its facts to the observation of this host. */
 export const isExamined = ({ observation }: Pick<HostFacts, 'observation'>): boolean =>

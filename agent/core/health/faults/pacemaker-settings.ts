@@ -23,7 +23,7 @@ interface Subject {
   readonly fencing: PacemakerFencing;
 }
 
-const onCib = (explanation: string, find: (subject: Subject) => Seen | Seen[]): Entry => ({
+const onCib = (explanation: string, find: (subject: Subject) => Seen | Seen[]): Omit<Entry, 'fixSummary'> => ({
   explanation,
   find(hosts, facts) {
     for (const host of hosts.filter(({ observation }) => !hasAgent(observation))) {

@@ -1,5 +1,6 @@
 /** The reasons why a Pacemaker resource does not run, or would not recover. The probes in checks/pacemaker*.ts report them. */
 import type { Fault } from './fault.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 const DOWN = {
   releasedId: 'ha-not-running',
@@ -218,10 +219,10 @@ const ENTRIES = {
     fixSummary:
       'Run the `pcs host auth` command of the finding yourself, because it asks for the password of `hacluster`.',
   },
-} as const satisfies Record<string, Omit<Fault, 'id'>>;
+} as const satisfies Partial<Record<FaultId, Omit<Fault, 'id'>>>;
 
 export type PacemakerFaultId = keyof typeof ENTRIES;
 
 export const pacemakerFault = (id: PacemakerFaultId): Fault => ({ id, ...ENTRIES[id] });
 
-export const PACEMAKER_FAULTS: readonly Fault[] = Object.entries(ENTRIES).map(([id, entry]) => ({ id, ...entry }));
+export const PACEMAKER_FAULTS: readonly Fault[] = (Object.keys(ENTRIES) as PacemakerFaultId[]).map(pacemakerFault);

@@ -6,9 +6,10 @@ import { findQuote, quoteLog } from '../cluster/tool-output.ts';
 import { hasHungMount } from '../observation/host-state.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { restartPveCluster, checkSpaceStep } from './pmxcfs-fixes.ts';
+import type { FaultId } from '../finding-ids.ts';
 
 /** The faults that follow on a node without a working /etc/pve. */
-export const PMXCFS_EFFECTS = [
+export const PMXCFS_EFFECTS: readonly FaultId[] = [
   'node-trouble',
   'watchdog-stalled',
   'lrm-dead',

@@ -4,6 +4,7 @@ import type { CheckId, Finding, Remedy } from '../finding.ts';
 import type { LocalFix, NodeFinding } from '../node/fault.ts';
 import { STORE_FAILED } from '../node/store-fault.ts';
 import { annotate, type Fault } from './fault.ts';
+import type { FaultId, NodeFindingId } from '../finding-ids.ts';
 
 const OF_NODE = { needs: [], severity: 'error', impact: 'redundancy', isInHeadline: true } as const;
 
@@ -109,7 +110,9 @@ export const NODE_FAULTS: readonly Fault[] = [
  * The entry of each other id that a node reports, with the check that it fails. The rule of that entry sees the same fault from outside,
  * and its finding then takes the node's as an effect.
  */
-export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check: CheckId, fix?: Fault['fix']]>> = {
+export const SAME_FAULTS: Readonly<
+  Partial<Record<NodeFindingId, readonly [fault: FaultId, check: CheckId, fix?: Fault['fix']]>>
+> = {
   stopped: ['node-failed', 'quorum', 'repair'],
   held: ['node-held', 'quorum', 'repair'],
   'port-closed': ['node-port-taken', 'quorum'],
@@ -135,9 +138,9 @@ export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check
   'local-missing': ['address', 'reboot'],
 };
 
-function findEntry(reported: string): Fault | undefined {
+function findEntry(reported: NodeFindingId): Fault | undefined {
   if (!Object.hasOwn(SAME_FAULTS, reported)) return NODE_FAULTS.find(({ id }) => id === `node-${reported}`);
-  const [id = '', check = 'quorum', fix] = SAME_FAULTS[reported] ?? [];
+  const [id = 'node-trouble', check = 'quorum', fix] = SAME_FAULTS[reported] ?? [];
   return { ...OF_NODE, id, check, explanation: '', fixSummary: '', ...(fix && { fix }) };
 }
 

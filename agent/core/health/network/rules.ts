@@ -39,10 +39,10 @@ export const FAULT_OF_RULE = {
   unmeasured: 'network-untested',
   'not-measured': 'network-untested',
 } as const;
-type RuleId = keyof typeof FAULT_OF_RULE;
+export type NetworkRuleId = keyof typeof FAULT_OF_RULE;
 
 /** An error means that a cluster does not work on this network, or not for long. */
-export interface NetworkFinding extends Finding {
+export interface NetworkFinding extends Finding<NetworkRuleId> {
   /** Null when it does not concern one link. */
   readonly link: number | null;
   /** The ways that have it; empty for a finding about hosts. */
@@ -54,7 +54,7 @@ export interface NetworkFinding extends Finding {
 const MAX_EVIDENCE = 6;
 
 interface Found extends Said {
-  readonly id: RuleId;
+  readonly id: NetworkRuleId;
   readonly severity: Severity;
   readonly link: number | null;
   readonly cells: readonly Cell[];
@@ -69,7 +69,13 @@ function networkFinding(
   const nodes = [...new Set([...hosts, ...cells.flatMap(({ from, to }) => [from, to])])].map(name);
   const evidence = cells.slice(0, MAX_EVIDENCE).flatMap((cell) => measurement(cell, name));
   return {
-    ...finding(id, severity, message, { detail, nodes, evidence, remedy, ...(link !== null && { links: [link] }) }),
+    ...finding<NetworkRuleId>(id, severity, message, {
+      detail,
+      nodes,
+      evidence,
+      remedy,
+      ...(link !== null && { links: [link] }),
+    }),
     fault: FAULT_OF_RULE[id],
     link,
     cells: cells.map((cell) => ({ from: cell.from, to: cell.to, link: cell.link })),
@@ -122,7 +128,7 @@ interface Said {
 }
 
 interface CellRule {
-  readonly id: RuleId;
+  readonly id: NetworkRuleId;
   readonly severity: Severity;
   /** Packets that were lost in a host's own queues cannot be the cause. */
   readonly provenWhenDisturbed?: boolean;

@@ -1,13 +1,14 @@
 /** Words the findings of a node. Their summary is one clause, which the log and `pvecm status` print. */
 import { toSentence } from '../../typography.ts';
 import { finding, type Details, type Finding, type Severity, type Remedy, type FixStep } from '../finding.ts';
+import type { NodeFindingId } from '../finding-ids.ts';
 
 /** A remedy whose steps all run on the node that reports it. */
 export interface LocalFix extends Pick<Remedy, 'confirmation' | 'isManual' | 'text'> {
   readonly steps: readonly Omit<FixStep, 'node'>[];
 }
 
-export interface NodeFinding extends Finding {
+export interface NodeFinding extends Finding<NodeFindingId> {
   /** Replaces `remedy` in the assessment. That text still has the commands, for the log and for older apps. */
   readonly localFix?: LocalFix;
   /** The cause and, after a colon, the step that helps. */
@@ -26,7 +27,7 @@ export interface NodeFinding extends Finding {
 /** `cause` and `step` are clauses without a full stop. */
 export function fault(
   part: NodeFinding['part'],
-  id: string,
+  id: NodeFindingId,
   cause: string,
   step: string | null = null,
   { localFix, ...details }: Pick<Details, 'evidence'> & Pick<NodeFinding, 'localFix'> = {},
@@ -34,7 +35,7 @@ export function fault(
   const severity: Severity = part === 'machine' ? 'warning' : 'error';
   const remedy = step === null ? null : toSentence(step);
   return {
-    ...finding(id, severity, toSentence(cause), { ...details, remedy }),
+    ...finding<NodeFindingId>(id, severity, toSentence(cause), { ...details, remedy }),
     summary: step === null ? cause : `${cause}: ${step}`,
     clauses: { cause, step: step ?? '' },
     part,

@@ -7,6 +7,7 @@ import { applyRules, type Rule } from '../finding.ts';
 import type { MachineFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 import { STORE_FAILED } from './store-fault.ts';
+import type { NodeFindingId } from '../finding-ids.ts';
 
 type MachineRule = Rule<MachineFacts, NodeFinding>;
 
@@ -37,23 +38,25 @@ export const unwritableDisks: Rule<Pick<MachineFacts, 'disks' | 'hostname'>, Nod
     });
 
 /** The rules of a change that depend on the machine (conf/rules/environment.ts), and the step that helps. */
-const STEPS: Readonly<Record<string, string>> = {
+const STEPS = {
   unresolvable: 'add it to /etc/hosts',
   'local-address-loopback': 'map the name to its network address in /etc/hosts',
   'local-address-absent': 'check "ip address", or /etc/hosts if the address is a host name',
   'local-missing': 'see "hostname" and "ip address"',
   'address-broadcast': 'check the prefix length with "ip address", and correct it in the network configuration',
   'folder-missing': 'create it',
-};
+} as const satisfies Partial<Record<NodeFindingId, string>>;
+
+const hasStep = (rule: string): rule is keyof typeof STEPS => Object.hasOwn(STEPS, rule);
 
 const unfitForConf: MachineRule = ({ confDiagnostics }) =>
   confDiagnostics.flatMap(({ message, rule }) => {
-    const step = STEPS[rule];
+    if (!hasStep(rule)) return [];
     const cause = `in corosync.conf, ${message.replace(/\.$/, '').replace(/^No /, 'no ')}`;
     const [, folder] = rule === 'folder-missing' ? (/ needs the directory (\/.*), which /.exec(message) ?? []) : [];
     const steps = [{ title: `Create ${folder}`, command: `mkdir -p ${quote(folder ?? '')}` }];
     const details = folder === undefined ? {} : { localFix: { text: 'Corosync does not start without it.', steps } };
-    return step === undefined ? [] : fault('machine', rule, cause, step, details);
+    return fault('machine', rule, cause, STEPS[rule], details);
   });
 
 const lostLogins: MachineRule = ({ hasLostLogins, hostname }) => {

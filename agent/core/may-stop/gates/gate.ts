@@ -1,6 +1,6 @@
 /** A gate is one reason why a node may have to wait. Its file has the question to the nodes, the sentence and the remedy. */
 import type { RootShell } from '../../ceph/script.ts';
-import type { Finding } from '../../health/finding.ts';
+import type { StopFinding } from '../reasons.ts';
 
 export interface AskedNode {
   readonly name: string;
@@ -17,7 +17,7 @@ interface AskedNodes {
 }
 
 /** may-stop shows the finding. The other fields tell a rolling run how to treat it. */
-export interface GateFinding extends Finding {
+export interface GateFinding extends StopFinding {
   /** A person may accept it by this word, and the run then goes on. It stays the same while the fault lasts. */
   readonly key?: string;
   /** `itself`: a living task works on it, so a plan only notes it. `never`: waiting is useless. */
