@@ -161,7 +161,7 @@ export class Describer {
       causes,
       remedy: sentences([
         setAside?.isLoss === true ? SET_ASIDE_ADVICE : null,
-        split !== null || forced?.isRisky === true ? SPLIT_BRAIN_ADVICE : null,
+        split?.advice ?? (forced?.isRisky === true ? SPLIT_BRAIN_ADVICE : null),
         this.#remedy(
           chain,
           jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),
@@ -338,7 +338,7 @@ export class Describer {
       .filter(({ sign }) => nodes.includes(timeline.nameOf(sign.from)));
     // Pacemaker logs its plan before the fencing, and does not carry it out if the fencing fails.
     const orders = nodes.flatMap((node) => ordersOn(timeline, node, beginMs, untilMs).map(({ sign }) => sign.state));
-    if (orders.includes('failed') && !orders.includes('done')) return null;
+    if (orders.includes('failed') && !orders.includes('done') && !orders.includes('confirmed')) return null;
     if (hasLines(moved)) {
       const moves = [...new Set(moved.map(({ sign }) => `${sign.name} to ${sign.to}`))];
       return {

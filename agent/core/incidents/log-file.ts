@@ -5,6 +5,7 @@ import { copyOf, LineSplitter } from './lines/split-lines.ts';
 import type { Stamps } from './lines/stamps.ts';
 import { MAX_TEXT, signReader, type Meaning } from './signs/read-sign.ts';
 import { peersIn, type Mark, type Peer, type Sign, type SignKind, type SignOf } from './signs/sign.ts';
+import { OwnLogins } from './unusual/own-logins.ts';
 import { Samples, type KeptLine } from './unusual/samples.ts';
 
 interface Flood {
@@ -65,6 +66,8 @@ class OpenTrack extends Track {
   /** Where Corosync logs its rings, the members of pmxcfs are needed only until they have shown the node's own id. */
   hasRings = false;
   knowsSelf = false;
+  /** The peer and the number of each link whose last line says that it is down. */
+  readonly linksDown = new Set<string>();
   readonly floods = new Map<string, Entry>();
   /** Boots and starts that lie between two lines, with the time of the line before. */
   readonly between = new Map<Entry, number>();
@@ -142,6 +145,7 @@ export class LogFile {
   readonly #most: number;
   readonly #splitter: LineSplitter;
   readonly #meaningOf = signReader();
+  readonly #ownLogins = new OwnLogins();
   readonly #tracks = new Map<string, OpenTrack>();
   readonly #keys = new WeakMap<Sign, string>();
   #isNewBoot = false;
@@ -159,6 +163,7 @@ export class LogFile {
       boot: () => (this.#isNewBoot = true),
       gap: () => (this.#isAfterGap = true),
       part: (part) => (this.#part = part),
+      login: (user, address) => this.#ownLogins.add(user, address),
     });
     this.#splitter = new LineSplitter((line) => this.parser.read(line));
   }
@@ -220,7 +225,7 @@ export class LogFile {
     const isNewPmxcfs = program === 'pmxcfs' && pid !== track.pmxcfsPid && line.message[0] === '[';
     track.lines += 1;
     track.samples.noteGap(line, track.lines, this.#isNewBoot ? 'boot' : this.#isAfterGap ? 'omission' : 'silence');
-    track.samples.add(line, track.lines, meaning?.sign);
+    if (!this.#ownLogins.has(line)) track.samples.add(line, track.lines, meaning?.sign);
     this.#lastTrack = track;
     // The start of Corosync may be among the omitted lines.
     if (this.#isAfterGap || this.#isNewBoot) track.unitStartMs = NaN;
@@ -265,6 +270,12 @@ export class LogFile {
         // A new process logs the same after a reset.
         if (track.starving !== `${program} ${pid}` || pid === '') return;
         break;
+      case 'link': {
+        const path = `${sign.peer} ${sign.link}`;
+        if (!sign.isUp) track.linksDown.add(path);
+        else if (!track.linksDown.delete(path) && sign.isEcho === true) return;
+        break;
+      }
       case 'mark':
         return void track.marks.add(sign.mark);
       case 'ring': {

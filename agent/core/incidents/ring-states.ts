@@ -95,8 +95,13 @@ export class RingStates {
       entry !== undefined && entry.timeMs < beginMs - 500;
       entry = links[(this.#linksRead += 1)]
     ) {
-      if (entry.sign.isUp) this.#linksDown.delete(this.#pathOf(entry));
-      else this.#linksDown.add(this.#pathOf(entry));
+      const path = this.#pathOf(entry);
+      if (!entry.sign.isUp) this.#linksDown.add(path);
+      // One end may not log that the link is up again.
+      else
+        for (const down of this.#linksDown)
+          if (down === path || (down.link === path.link && down.from === path.to && down.to === path.from))
+            this.#linksDown.delete(down);
     }
     const members = this.#largestRing(beginMs);
     return this.#state(members, this.#quorate(members, beginMs), this.#linksDown);

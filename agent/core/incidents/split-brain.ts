@@ -3,7 +3,7 @@ import type { Entry } from './log-file.ts';
 import type { RingStates } from './ring-states.ts';
 import { causesOf, hasLines, listed, writersOf, type Clause, type Episode } from './rules/episode.ts';
 import { distinct, firstFrom, lastBefore, within } from './timeline/by-time.ts';
-import type { Rings, View } from './timeline/splits.ts';
+import { isStart, type Rings, type View } from './timeline/splits.ts';
 import type { Timeline } from './timeline/timeline.ts';
 
 /** A node that rejoins may log its quorum just before the members of the new ring. */
@@ -14,6 +14,51 @@ const SPREAD_MS = 2_000;
 const FENCING_MS = 10_000;
 /** A node receives the files of the winning side, and compares them with its own, within this time after the merge. */
 const MERGE_MS = 60_000;
+/** An engine that starts forms a ring of its own, and meets the other nodes within this time. Pacemaker waits longer for them. */
+const JOIN_MS = 15_000;
+
+interface SplitClause extends Clause {
+  readonly advice: string;
+}
+
+const findStart = (timeline: Timeline, node: string, fromMs: number, toMs: number): Entry | undefined =>
+  timeline.findAny(['boot', 'start'], node, fromMs, toMs).findLast(isStart);
+
+/** The ring of a node at that time. An engine may log its quorum before its first ring, and the rings of its last run are over. */
+function findView(timeline: Timeline, rings: Rings, node: string, atMs: number): View | undefined {
+  const views = (rings.views.get(node) ?? []).filter(({ members }) => members.length > 0);
+  const last = lastBefore(views, atMs);
+  const start = findStart(timeline, node, (last?.timeMs ?? -Infinity) + 0.01, atMs);
+  return start === undefined ? last : within(views, start.timeMs, atMs + SPREAD_MS)[0];
+}
+
+/** The node was alone in the first ring of its engine, and had quorum there by its configuration: nobody lowered the votes later. */
+function isQuorateFromStart(timeline: Timeline, rings: Rings, view: View): boolean {
+  const { members, node, timeMs } = view;
+  const start = findStart(timeline, node, timeMs - JOIN_MS, timeMs);
+  if (
+    start === undefined ||
+    members.length > 1 ||
+    timeline.find('forced-quorum', node, timeMs, timeMs + JOIN_MS).length > 0
+  )
+    return false;
+  const isFirst = !within(rings.views.get(node) ?? [], start.timeMs + 0.01, timeMs).some(
+    ({ members: ring }) => ring.length > 1,
+  );
+  const [first] = timeline.find('quorum', node, start.timeMs, timeMs + SPREAD_MS);
+  return isFirst && first?.sign.has === true;
+}
+
+/** "crm cluster join" starts a node with one expected vote, so it has quorum until it meets the others a moment later. */
+function isJoining(timeline: Timeline, rings: Rings, view: View): boolean {
+  if (!isQuorateFromStart(timeline, rings, view)) return false;
+  const untilMs = view.timeMs + JOIN_MS;
+  const hasMet = [...rings.views.values()].some((views) =>
+    within(views, view.timeMs, untilMs).some(({ members }) => members.length > 1 && members.includes(view.node)),
+  );
+  // Logs that end so soon do not show that it stayed alone.
+  return hasMet || timeline.endMs < untilMs;
+}
 
 /** The lines that show that this partition had quorum at that time, or null. */
 function proveQuorum(
@@ -46,7 +91,12 @@ function findSettledMs(timeline: Timeline, { node, program, sign, timeMs }: Entr
 }
 
 /** One partition has gained quorum, usually by "pvecm expected", while the log of another one shows that it still had quorum. */
-export function findSplitBrain(timeline: Timeline, rings: Rings, states: RingStates, episode: Episode): Clause | null {
+export function findSplitBrain(
+  timeline: Timeline,
+  rings: Rings,
+  states: RingStates,
+  episode: Episode,
+): SplitClause | null {
   const { beginMs, effect, endMs, nodes } = episode;
   if (effect !== null) return null;
   const { names } = timeline.roster;
@@ -55,32 +105,36 @@ export function findSplitBrain(timeline: Timeline, rings: Rings, states: RingSta
   for (const gained of timeline.find('quorum', null, beginMs, endMs)) {
     if (!gained.sign.has) continue;
     const settledMs = findSettledMs(timeline, gained);
-    const own = lastBefore(viewsOf(gained.node), settledMs);
-    if (own === undefined) continue;
+    const own = findView(timeline, rings, gained.node, settledMs);
+    if (own === undefined || isJoining(timeline, rings, own)) continue;
     // The other partition may form its ring later, when the votes are lowered at once.
-    const untilMs = Math.min(endMs, firstFrom(viewsOf(gained.node), settledMs, () => true)?.timeMs ?? Infinity);
+    const untilMs = Math.min(
+      endMs,
+      firstFrom(viewsOf(gained.node), settledMs, (view) => view !== own)?.timeMs ?? Infinity,
+    );
     const candidates = [
-      ...names.flatMap((name) => lastBefore(viewsOf(name), settledMs) ?? []),
+      ...names.flatMap((name) => findView(timeline, rings, name, settledMs) ?? []),
       ...names.flatMap((name) =>
         within(viewsOf(name), settledMs, Math.min(untilMs - SETTLE_MS, settledMs + SPREAD_MS)),
       ),
     ];
     for (const other of candidates) {
-      if (other.members.some((name) => own.members.includes(name))) continue;
+      if (other.members.some((name) => own.members.includes(name)) || isJoining(timeline, rings, other)) continue;
       if (![...own.members, ...other.members].some((name) => nodes.includes(name))) continue;
       const atMs = other.timeMs < settledMs ? gained.timeMs : other.timeMs + SETTLE_MS;
       if (other.timeMs >= settledMs && proveQuorum(timeline, states, own, beginMs, atMs) === null) continue;
       const proof = proveQuorum(timeline, states, other, beginMs, atMs);
       if (proof === null) continue;
       const text = `there was a split brain: ${namesOf(own)} gained quorum while ${namesOf(other)} had it too`;
-      return { text, evidence: [gained, ...proof], atMs: gained.timeMs };
+      const advice = isQuorateFromStart(timeline, rings, own) ? QUORATE_AT_START_ADVICE : SPLIT_BRAIN_ADVICE;
+      return { text, evidence: [gained, ...proof], atMs: gained.timeMs, advice };
     }
   }
   return findKeptByBoth(timeline, rings, states, episode);
 }
 
 /** With two_node, both nodes keep quorum when they lose contact. That is harmless only if one of them is fenced. */
-function findKeptByBoth(timeline: Timeline, rings: Rings, states: RingStates, episode: Episode): Clause | null {
+function findKeptByBoth(timeline: Timeline, rings: Rings, states: RingStates, episode: Episode): SplitClause | null {
   const { beginMs, endMs } = episode;
   if (!causesOf(episode).includes('link-down') || causesOf(episode).includes('power-loss')) return null;
   const sides = [...rings.views.values()].flatMap(
@@ -92,7 +146,7 @@ function findKeptByBoth(timeline: Timeline, rings: Rings, states: RingStates, ep
   const atMs = Math.max(first.timeMs, second.timeMs) + FENCING_MS;
   const isFenced = timeline
     .find('fence', null, beginMs, endMs)
-    .some(({ sign }) => sign.state !== 'ordered' && sign.state !== 'failed');
+    .some(({ sign }) => !['ordered', 'failed', 'confirmed'].includes(sign.state));
   if (atMs > endMs || isFenced) return null;
   const proofs = [first, second].map((view) => {
     const isAlive = timeline.coverage.silence(view.node, 'engine', view.timeMs, atMs) !== null;
@@ -103,7 +157,7 @@ function findKeptByBoth(timeline: Timeline, rings: Rings, states: RingStates, ep
   const evidence = proofs.flatMap((proof) => proof ?? []);
   if (proofs.includes(null) || !hasLines(evidence)) return null;
   const text = `there was a split brain: both ${listed(first.members)} and ${listed(second.members)} kept quorum, and neither side was fenced`;
-  return { text, evidence };
+  return { text, evidence, advice: KEPT_BY_BOTH_ADVICE };
 }
 
 export interface ForcedClause extends Clause {
@@ -120,6 +174,9 @@ export function findForcedQuorum(timeline: Timeline, rings: Rings, episode: Epis
     const { node, sign, timeMs } = gained;
     const lost = timeline.find('quorum', node, beginMs, timeMs).findLast((line) => line !== gained);
     if (!sign.has || lost?.sign.has !== false || hasQDevice) return false;
+    // An engine that starts with quorum has it from its configuration.
+    const own = findView(timeline, rings, node, findSettledMs(timeline, gained));
+    if (own !== undefined && own.timeMs > lost.timeMs && isQuorateFromStart(timeline, rings, own)) return false;
     const views = within(rings.views.get(node) ?? [], lost.timeMs + 1, findSettledMs(timeline, gained));
     return (
       timeline.coverage.silence(
@@ -168,6 +225,8 @@ export function findSetAside(timeline: Timeline, { effect, endMs }: Episode, nex
   return { text: `the copy of /etc/pve on ${whereOf(saved)} was set aside`, evidence: saved, isLoss: false };
 }
 
-export const SPLIT_BRAIN_ADVICE =
-  'Lower the expected votes only when the other nodes are powered off. Check that no guest or service was started on both sides.';
+const CHECK_BOTH_SIDES = 'Check that no guest or service was started on both sides.';
+export const SPLIT_BRAIN_ADVICE = `Lower the expected votes only when the other nodes are powered off. ${CHECK_BOTH_SIDES}`;
+const QUORATE_AT_START_ADVICE = `A node had quorum by itself when Corosync started: check the nodelist, expected_votes and wait_for_all in its corosync.conf. ${CHECK_BOTH_SIDES}`;
+const KEPT_BY_BOTH_ADVICE = `When both sides can keep quorum, as with two_node, the cluster needs working fencing or a QDevice. ${CHECK_BOTH_SIDES}`;
 export const SET_ASIDE_ADVICE = 'Compare and restore the discarded files under Files, or with "pvecm set-aside list".';

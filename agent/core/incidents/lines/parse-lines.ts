@@ -33,6 +33,8 @@ export interface LineHandlers {
   gap?(): void;
   /** The next lines are of another file: see nodes/log-scripts.ts. */
   part?(name: string): void;
+  /** Logins of this user from this address are those of the reader or of a node: see nodes/log-scripts.ts. */
+  login?(user: string, address: string): void;
 }
 
 /** The program of the lines of the agent's own event log. */
@@ -334,6 +336,8 @@ export class LineParser {
       this.stamps.set(NaN);
       this.#to.part?.(value);
     }
+    const [, user, address = ''] = /^-- Login (\S+) (\S+) --/.exec(line) ?? [];
+    if (user !== undefined) this.#to.login?.(user, address);
     const lastDay = /^-- (?:Logs|Journal) begins? at .* ends? at \S+ (\d{4}-\d\d-\d\d)/.exec(line)?.[1];
     if (lastDay !== undefined) this.stamps.latestMs = Date.parse(lastDay);
   }

@@ -39,6 +39,20 @@ has_journal() { [ -z "$root" ] && command -v journalctl >/dev/null; }
 ${body}
 } 2>/dev/null | head -n ${lines} | gzip -1`;
 
+/**
+ * Names the login that runs this script, and the logins of root from the nodes (unusual/own-logins.ts). sudo removes SSH_CONNECTION from
+ * the environment, but a parent process still has it. Names are not looked up in DNS, which may hang.
+ */
+const LOGINS = `process=$$
+while [ "\${process:-0}" -gt 1 ]; do
+  client=$(tr '\\0' '\\n' < "/proc/$process/environ" | sed -n 's/^SSH_CONNECTION=\\([^ ]*\\).*/\\1/p')
+  [ -z "$client" ] || { echo "-- Login \${SUDO_USER:-$(id -un)} $client --"; break; }
+  process=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$process/status")
+done
+awk 'FILENAME ~ /conf$/ { if ($1 ~ /^(name|ring[0-9]_addr):$/) { node[$2] = 1; if ($2 ~ /:|^[0-9.]+$/) print $2 }; next }
+  $1 !~ /^(#|127\\.|::1$)/ { for (at = 2; at <= NF; at++) if ($at in node) print $1 }' "$root/etc/corosync/corosync.conf" "$root/etc/hosts" |
+  sort -u | sed 's/.*/-- Login root & --/'`;
+
 /** `cursor`: where the last read has ended. */
 export function journalScript(sinceMs: number, cursor: string | null, isOfAll: boolean): string {
   const from = cursor === null ? `--since=@${Math.max(0, Math.floor(sinceMs / 1000))}` : quote(`--cursor=${cursor}`);
@@ -52,7 +66,8 @@ export function journalScript(sinceMs: number, cursor: string | null, isOfAll: b
   // 124 is the exit code of timeout(1). After any failure at a cursor, the next read begins anew.
   // shellcheck allow SC2181: Both forms stand at the same place, after the command.
   const isWhole = cursor === null ? '[ $? != 124 ]' : '[ $? = 0 ]';
-  const body = `if has_journal; then
+  const body = `${cursor === null ? LOGINS : ''}
+if has_journal; then
   { $limit journalctl --no-pager --utc --show-cursor -o short-iso-precise ${from} ${isOfAll ? '' : quoteAll(matches)}; ${isWhole} && echo '${END_MARK}'; }${again} | grep -avE ${quote(NOISE)}
 else echo '${END_MARK}'; fi`;
   return isOfAll ? gently(body, OF_ALL.seconds, OF_ALL.lines) : gently(body);

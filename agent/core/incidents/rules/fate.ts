@@ -239,7 +239,7 @@ function vanished(
   const wentOn = (timeline.lastLineMs(node, oldUntilMs) ?? 0) > onsetMs + 3_000 && firstMs > splitMs + 1_000;
   const orders = ordersOn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS);
   const has = (...states: string[]): boolean => orders.some(({ sign }) => states.includes(sign.state));
-  const isByDevice = has('done', 'ordered') && !has('assumed') && (has('done') || !has('failed'));
+  const isByDevice = has('done', 'ordered') && !has('assumed', 'confirmed') && (has('done') || !has('failed'));
   const isFenced = isByDevice || fencedIn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS, false) !== null;
   if (boot.length > 0 && !wentOn && !isByDevice && timeline.hasProgram('sbd')) return reasons.cutOrDead([start, seen]);
   // Where nobody saw the engine go, it may have gone at any time since its last ring.

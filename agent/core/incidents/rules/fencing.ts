@@ -2,6 +2,7 @@
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import { byTime, distinct, within } from '../timeline/by-time.ts';
+import { SAME_MOMENT_MS } from '../timeline/splits.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, episodeOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
 
@@ -53,7 +54,8 @@ const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
 export const ordersOn = (timeline: Timeline, node: string, fromMs: number, toMs: number): Entry<'fence'>[] =>
   timeline.find('fence', null, fromMs, toMs).filter((line) => targetOf(timeline, line) === node);
 
-const isOutcome = ({ sign }: Entry): boolean => 'state' in sign && ['done', 'expired', 'failed'].includes(sign.state);
+const isOutcome = ({ sign }: Entry): boolean =>
+  'state' in sign && ['done', 'expired', 'failed', 'confirmed'].includes(sign.state);
 
 export const byWatchdog = (evidence: Lines): Reason => ({
   causes: ['fenced'],
@@ -116,6 +118,44 @@ function describeFencingRule(action: string | undefined): string {
 export const whyArmed = (timeline: Timeline, node: string, timeMs: number): Entry<'watchdog'> | undefined =>
   timeline.find('watchdog', node, timeMs - 60_000, timeMs + 1_000).findLast(({ sign }) => sign.why !== undefined);
 
+const adviseOnDevice = (error: string): string =>
+  `${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, then test fencing with stonith_admin --reboot.`;
+
+/** A confirmation by hand makes the cluster go on, and proves nothing about the node. Null when a device has fenced it. */
+function findConfirmation(lines: Lines<'fence' | 'watchdog'>, error: string | undefined): Reason | null {
+  const confirmation = lines.find(({ sign }) => sign.state === 'confirmed');
+  if (confirmation === undefined) return null;
+  // The requests that were waiting succeed together with the confirmation.
+  const isByDevice = ({ sign, timeMs }: Line): boolean =>
+    sign.state === 'done' && Math.abs(timeMs - confirmation.timeMs) > SAME_MOMENT_MS;
+  if (lines.some(isByDevice)) return null;
+  const although = lines.some(({ sign }) => sign.state === 'told') ? ', although it was running' : '';
+  const describe = (it: string, was: string, why: string): string =>
+    `${error === undefined ? '' : `the cluster tried to fence ${it} and failed${why}, and `}an administrator confirmed by hand that ${was} off`;
+  return {
+    causes: error === undefined ? ['fenced'] : ['fenced', 'fence-failed'],
+    text: `${describe('it', 'it was', ` (${error})`)}${although}`,
+    plural: describe('them', 'they were', ''),
+    remedy:
+      error === undefined
+        ? 'Confirm a fencing only when the node is powered off. Otherwise its resources may run twice.'
+        : adviseOnDevice(error),
+    evidence: lines,
+    atMs: confirmation.timeMs,
+  };
+}
+
+/** The node went on logging after its fencing, and did not start anew. */
+const hasGoneOn = (timeline: Timeline, node: string, timeMs: number): boolean =>
+  (timeline.lastLineMs(node, timeMs + 60_000) ?? 0) > timeMs + AFTER_MS &&
+  timeline.findAny(['boot', 'start'], node, timeMs, timeMs + LONGEST_MS).length === 0;
+
+const withoutReset = ({ plural: _, ...reason }: Reason): Reason => ({
+  ...reason,
+  isReset: false,
+  text: `${reason.text}, but the node’s log continues after that time`,
+});
+
 /** Tells one fencing from its lines. `isReset`: the node's own log shows a boot without a shutdown. */
 function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watchdog'>, isReset: boolean): Reason {
   const orders = lines.filter((line): line is Entry<'fence'> => line.sign.kind === 'fence');
@@ -124,6 +164,8 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
     withWhy(timeline, { ...byWatchdog(lines), text, plural, ...more }, node, orders);
   const pill = orders.find(({ sign }) => sign.isByDisk);
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
+  const confirmation = findConfirmation(lines, error);
+  if (confirmation !== null && !has('expired')) return confirmation;
   if (has('told'))
     return told(
       'the node was notified that it had been fenced while it was still running, which causes Pacemaker to shut down there',
@@ -163,9 +205,11 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   if (has('done')) {
     const although =
       ofAgent[0] === undefined ? '' : `, although a fence agent logged an error (${ofAgent[0].sign.detail})`;
-    return told(`the cluster fenced it${although}`, `the cluster fenced them${although}`, {
+    const fenced = told(`the cluster fenced it${although}`, `the cluster fenced them${although}`, {
       evidence: [...lines, ...ofAgent],
     });
+    // A device may only block the node's storage, or switch off another machine.
+    return hasGoneOn(timeline, node, lines.at(-1)?.timeMs ?? 0) ? withoutReset(fenced) : fenced;
   }
   const said = [error, ...ofAgent.slice(0, 1).map(({ sign }) => sign.detail)].join('; ');
   if (error !== undefined)
@@ -173,7 +217,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       evidence: [...lines, ...ofAgent],
       causes: ['fenced', 'fence-failed'],
       isReset: false,
-      remedy: `Its resources remain blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, then test fencing with stonith_admin --reboot.`,
+      remedy: `Its resources remain blocked until fencing succeeds. ${adviseOnDevice(error)}`,
     });
   if (has('ordered'))
     return told('the cluster requested its fencing', 'the cluster requested their fencing', { isReset: false });
@@ -235,7 +279,7 @@ function fencingsOf(timeline: Timeline): Fencing[] {
       found.push(last.fencing);
     } else last.fencing.lines.push(line);
     last.lastMs = line.timeMs;
-    if (line.sign.state === 'done') last.doneMs = line.timeMs;
+    if (line.sign.state === 'done' || line.sign.state === 'confirmed') last.doneMs = line.timeMs;
   }
   return found;
 }
@@ -305,16 +349,12 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
     let reason = rival === undefined ? storyOf(timeline, node, lines, false) : raceOf(fencing, rival);
     if (host === undefined || episode === undefined) {
       const nodes = rival === undefined ? [node] : [node, rival.node];
-      const hasGoneOn =
-        lines.some((line) => line.node === node && ['sbd', 'watchdog-mux'].includes(line.program)) &&
-        (timeline.lastLineMs(node, toMs + 60_000) ?? 0) > toMs + AFTER_MS &&
-        timeline.findAny(['boot', 'start'], node, toMs, toMs + LONGEST_MS).length === 0;
-      if (hasGoneOn)
-        reason = { ...reason, isReset: false, text: `${reason.text}, but the node’s log continues after that time` };
+      const isOwn = lines.some((line) => line.node === node && ['sbd', 'watchdog-mux'].includes(line.program));
+      if (isOwn && reason.isReset === true && hasGoneOn(timeline, node, toMs)) reason = withoutReset(reason);
       const effect =
         reason.isReset === true
           ? `${node} was ${lines.some(({ sign }) => sign.kind === 'fence' && sign.isOff === true) ? 'powered off' : 'reset'}`
-          : lines.some(({ sign }) => sign.state === 'assumed' || sign.state === 'told')
+          : lines.some(({ sign }) => ['assumed', 'told', 'confirmed'].includes(sign.state))
             ? `${node} was declared dead`
             : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;
       if (rival === undefined && lines.some(({ sign }) => sign.kind === 'fence' && sign.hasLeft === true))

@@ -27,6 +27,8 @@ export interface Symptom {
   readonly entry: Entry<'retransmit' | 'loss' | 'mtu' | 'link' | 'token' | 'ring'>;
   /** The two ends of the path, where the line names them. */
   readonly pair: readonly string[] | null;
+  /** No line ends it. It was over by `endMs`, because it began again then. */
+  readonly isEndUnseen?: boolean;
 }
 
 /** Symptoms with less time between them belong together. */
@@ -93,9 +95,9 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
       if (!hasLines(lines)) return [];
       const pairs = run.flatMap(({ pair }) => (pair === null ? [] : [pair]));
       const beginMs = Math.min(...run.slice(0, 100).map((down) => down.beginMs));
-      const endMs = lastEnd(
-        run.some((down) => down.endMs < Infinity) ? run.filter((down) => down.endMs < Infinity) : run,
-      );
+      const ended = run.filter((down) => down.endMs < Infinity);
+      const seen = ended.filter(({ isEndUnseen }) => isEndUnseen !== true);
+      const endMs = lastEnd([seen, ended].find(hasLines) ?? run);
       const cutOf = (nodes: readonly string[]): Cut => {
         const others = [...new Set(pairs.flat())].filter((node) => !nodes.includes(node));
         return { nodes, others, onsetMs: beginMs - 2_000, seenMs: moment[0]?.beginMs ?? beginMs, endMs };
@@ -104,7 +106,8 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
       const withCard = common.filter((node) => cardsDown(timeline, cutOf([node])).length > 0);
       const nodes = withCard.length > 0 ? withCard : common;
       const [node = ''] = nodes;
-      const time = endMs === Infinity ? 'failed' : `failed for ${duration(endMs - beginMs)}`;
+      const time =
+        endMs === Infinity ? 'failed' : `failed for ${seen.length > 0 ? '' : 'at most '}${duration(endMs - beginMs)}`;
       const episode = { beginMs, endMs, isOfLink: true, evidence: lines };
       const paths = new Set(pairs.map((pair) => pair.toSorted().join()));
       const isOnlyLink =

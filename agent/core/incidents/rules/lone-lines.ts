@@ -314,7 +314,7 @@ const LESSER: readonly Rule[] = [
     'anyNode',
     ['shutdown'],
     ({ sign }) => sign.isHint !== true,
-    (node, lines) => [`${node} went down`, reasons.shutDown(false, lines)],
+    (node, lines) => [`${node} began to shut down`, reasons.shutDown(false, lines)],
   ),
   rule(
     'anyNode',

@@ -32,6 +32,21 @@ const MANY = { heads: 4, moments: 3 };
 
 type OfPath = Entry<'link' | 'loss' | 'mtu'>;
 
+/**
+ * A link is up only when pings return, which takes both directions. So the line of the peer stands in for one that this node has not
+ * logged. Null when the peer has no such line, or this node has logged the same a moment later.
+ */
+function findReturnAtPeer(timeline: Timeline, { node, sign, timeMs }: OfPath, nextMs: number): number | null {
+  if (sign.kind !== 'link' || nextMs - timeMs < FLAP_MS) return null;
+  const isOfPath = (line: Entry<'link'>): boolean =>
+    line.sign.link === sign.link && timeline.nameOf(line.sign.peer) === node;
+  const peer = timeline.nameOf(sign.peer);
+  const lines = timeline.find('link', peer, timeMs, nextMs).filter(isOfPath);
+  // With lost packets, a link may come up at one end only, and go down again.
+  const up = lines.find((line, at) => line.sign.isUp && (lines[at + 1]?.timeMs ?? nextMs) - line.timeMs >= FLAP_MS);
+  return up?.timeMs ?? null;
+}
+
 /** Each state of a path from its first line to the line that ends it. A new start of the engine ends all of them. */
 function lasting<Kind extends 'link' | 'loss' | 'mtu'>(
   timeline: Timeline,
@@ -39,8 +54,9 @@ function lasting<Kind extends 'link' | 'loss' | 'mtu'>(
   isOver: (entry: Entry<Kind>) => boolean,
 ): Symptom[] {
   const found: Symptom[] = [];
-  const close = (entry: OfPath, pair: readonly string[], overMs: number): void => {
+  const close = (entry: OfPath, pair: readonly string[], nextMs: number, isRepeated = false): void => {
     const { node, sign, timeMs } = entry;
+    const overMs = findReturnAtPeer(timeline, entry, nextMs) ?? nextMs;
     const restart = timeline
       .find('start', node, timeMs, overMs)
       .slice(0, 5)
@@ -48,7 +64,8 @@ function lasting<Kind extends 'link' | 'loss' | 'mtu'>(
     const earlierMs =
       sign.kind === 'loss' ? Math.min(sign.ms, PAUSE_MS) : sign.kind === 'link' ? (sign.silentMs ?? 0) : 0;
     const endMs = Math.max(timeMs, Math.min(overMs, restart?.timeMs ?? Infinity));
-    found.push({ beginMs: timeMs - earlierMs, endMs, entry, pair });
+    const isEndUnseen = isRepeated && sign.kind === 'link' && endMs === nextMs;
+    found.push({ beginMs: timeMs - earlierMs, endMs, entry, pair, isEndUnseen });
   };
   const pathOf = pathFinder(timeline);
   const open = new Map<Path, OfPath>();
@@ -56,7 +73,8 @@ function lasting<Kind extends 'link' | 'loss' | 'mtu'>(
     const entry = one as OfPath;
     const path = pathOf(entry);
     const first = open.get(path);
-    if (first !== undefined) close(first, path.pair, entry.timeMs - (entry.sign.kind === 'loss' ? entry.sign.ms : 0));
+    const nextMs = entry.timeMs - (entry.sign.kind === 'loss' ? entry.sign.ms : 0);
+    if (first !== undefined) close(first, path.pair, nextMs, !isOver(one));
     if (isOver(one)) open.delete(path);
     else open.set(path, entry);
   }

@@ -176,7 +176,10 @@ class SplitJudge {
           .some(({ sign }) => !sign.has);
         const hasSurvived = !timeline
           .find('fence', null, parting.timeMs, Math.min(reunionMs(parting), parting.timeMs + LONGEST_SPLIT_MS))
-          .some(({ sign }) => sign.state === 'done' && sign.peer !== null && timeline.nameOf(sign.peer) === node);
+          .some(
+            ({ sign }) =>
+              ['done', 'confirmed'].includes(sign.state) && sign.peer !== null && timeline.nameOf(sign.peer) === node,
+          );
         // A log that lists no members may be of a ring of any size.
         const isOpen =
           hasQuorum && apart.length > 0 && apart.every(({ isGuessed }) => isGuessed) && !timeline.logs.has(other);

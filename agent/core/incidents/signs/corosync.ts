@@ -26,6 +26,11 @@ export const COROSYNC: readonly Pattern[] = [
     /host: (\d+) link: (\d+) is (up|down)/,
     (peer, link, state) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: state === 'up' }),
   ],
+  // knet does not always log "is up". It logs this whenever a link becomes connected (libknet/links.c).
+  [
+    /Resetting MTU for link (\d+) because host (\d+) joined/,
+    (link, peer) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: true, isEcho: true }),
+  ],
   [
     /host: (\d+) \(passive\) best link: (\d+)/,
     (peer, link) => ({ kind: 'best-link', peer: Number(peer), link: Number(link) }),

@@ -6,7 +6,7 @@ import { guestName, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** The patterns below are tried only on lines with one of these words: Pacemaker's own log has many others. */
 export const PACEMAKER_WORDS =
-  /[Ff]enc|STONITH|terminated|[Oo]peration(?! for section)|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold|active on|timeout/;
+  /[Ff]enc|STONITH|manual confirmation|terminated|[Oo]peration(?! for section)|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold|active on|timeout/;
 
 /** The reasons that `pe_fence_node` is called with (lib/pengine/unpack.c). A node that has left needs no further one. */
 function ordered(peer: string, why: string): Sign {
@@ -22,8 +22,11 @@ function ordered(peer: string, why: string): Sign {
   return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }
 
+const confirmed = (peer: string): Sign => ({ kind: 'fence', peer, state: 'confirmed' });
+
 /** `line` names the action, and the client where a person has asked for it. */
 function fenceResult(peer: string, result: string, line = ''): Sign {
+  if (result.startsWith('OK') && /\ba human\b/.test(line)) return confirmed(peer);
   const client = /\b(?:for|of|from|client) (stonith_admin)(?!\.cman)/.exec(line)?.[1];
   const fence = { kind: 'fence', peer, ...(client !== undefined && { client }) } as const;
   if (result.startsWith('OK')) return { ...fence, state: 'done', isOff: /terminated \(off\)/.test(line) };
@@ -80,6 +83,7 @@ export const PACEMAKER: readonly Pattern[] = [
     /(?:Client (stonith_admin(?!\.cman))\S* )?wants to fence \((?:reboot|off)\) '?([^\s']+)/,
     (client, name) => ({ kind: 'fence', peer: name, state: 'ordered', ...(client !== '' && { client }) }),
   ],
+  [/(?:Received|Injecting) manual confirmation that (\S+) /, confirmed],
   [/Waiting \S+ for (\S+) to self-fence/, (name) => ({ kind: 'fence', peer: name, state: 'assumed' })],
   [/Peer (\S+) (was terminated \((?:reboot|off)\).*)/, (name, line) => fenceResult(name, 'OK', line)],
   [/Peer (\S+) was not terminated \((?:reboot|off)\) by .*?: (.*)/, fenceResult],

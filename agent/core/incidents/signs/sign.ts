@@ -58,7 +58,17 @@ export type Sign =
   /** An administrator has lowered the expected votes on that node. */
   | { kind: 'forced-quorum'; peer: Peer; votes: number }
   /** `arrives`: whether the peer's packets still come. `card`: this node's own card, which is down. */
-  | { kind: 'link'; peer: Peer; link: number; isUp: boolean; silentMs?: number; arrives?: boolean; card?: string }
+  | {
+      kind: 'link';
+      peer: Peer;
+      link: number;
+      isUp: boolean;
+      silentMs?: number;
+      arrives?: boolean;
+      card?: string;
+      /** The line usually repeats the one before it, so it counts only for a link that is still down. */
+      isEcho?: boolean;
+    }
   /** knet has chosen the link that carries the traffic to a peer. */
   | { kind: 'best-link'; peer: Peer; link: number }
   /** `head`: the oldest message that some node lacks. */
@@ -115,7 +125,8 @@ export type Sign =
   | {
       kind: 'fence';
       peer: Peer | null;
-      state: 'ordered' | 'done' | 'assumed' | 'failed' | 'told';
+      /** `confirmed`: a person has told the cluster that the node is off. No device has acted. */
+      state: 'ordered' | 'done' | 'assumed' | 'failed' | 'told' | 'confirmed';
       why?: string;
       resource?: string;
       client?: string;

@@ -26,6 +26,8 @@ const ROUTINE = anyOf(
   /^(?:pacemaker\S*|crmd|pengine|cib|lrmd|attrd|stonith\S*|sbd): (?:\w+: +)?(?:info|debug|notice: (?:.*[Tt]ransition|Result of probe|Result of .*: (?:ok|OK)\b|Requesting local|Initiating \w+ operation))/,
   /^\S+ (?:engine|pmxcfs|supervisor|cluster): (?:info|notice): /,
   /^\S+ \S+\.service: Referenced but unset environment variable/,
+  // The app marks the scripts that it runs with sudo (os/sudo.ts), and sudo splits a long command into several lines.
+  /^sudo: (?:COMMAND=\S*sh -c .{0,50}\[ringmaster: begins\]|.*\(command continued\))/,
   /^ringmaster: (?:The new \w+ was confirmed|Requested that HA is armed)/,
 );
 const ACTION = anyOf(
