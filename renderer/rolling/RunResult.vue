@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { ledgerOf } from '../../agent/core/rolling/ledger.ts';
-import { durationWords, packageWords, tripWords } from '../../agent/core/rolling/result.ts';
+import { describeTrips, durationWords, packageWords } from '../../agent/core/rolling/result.ts';
 import type { Run } from '../../agent/core/rolling/run.ts';
 import { stateWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -13,10 +13,11 @@ import MendLost from './MendLost.vue';
 /** Tells how a run has ended, what it has done, and what is not as it was. */
 const { cluster, run } = defineProps<{ cluster: ClusterView; run: Run }>();
 
-/** More than these are folded, so that the check-up below stays in sight. */
+/** More than these are folded, so that the panels below stay in sight. */
 const OPEN_TRIPS = 6;
 
 const ledger = computed(() => ledgerOf(run));
+const trips = computed(() => describeTrips(ledger.value));
 const updated = computed(() =>
   ledger.value.turns.flatMap(({ node, packages }) => (packages ? { node, packages } : [])),
 );
@@ -37,15 +38,10 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
     <summary>{{ node }}: {{ count(packages.count, 'package') }} updated</summary>
     <p class="muted breaks">{{ packageWords(packages) }}</p>
   </details>
-  <details
-    v-if="ledger.trips.length > 0"
-    class="small-text"
-    :open="ledger.trips.length <= OPEN_TRIPS"
-    data-testid="run-trips"
-  >
+  <details v-if="trips.length > 0" class="small-text" :open="trips.length <= OPEN_TRIPS" data-testid="run-trips">
     <summary>Migrations and downtime</summary>
-    <p v-for="trip in ledger.trips" :key="trip.key" class="line breaks">
-      {{ trip.name }}: <span class="muted">{{ tripWords(trip) }}</span>
+    <p v-for="trip in trips" :key="trip.key" class="line breaks">
+      {{ trip.name }}: <span class="muted">{{ trip.words }}</span>
     </p>
   </details>
 </template>

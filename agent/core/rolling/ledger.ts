@@ -38,6 +38,9 @@ export interface Ledger {
   /** The boot id of each node that has to stay up, by its name. A resume or an abort empties it, because a person has looked then. */
   readonly boots: Readonly<Record<string, string>>;
   readonly trips: readonly Trip[];
+  /** The keys of the items that HA was to stop and start again, or to migrate live. A look sees neither. */
+  readonly restarted?: readonly string[];
+  readonly migrated?: readonly string[];
   readonly turns: readonly { readonly node: string; readonly tookMs: number; readonly packages: Packages | null }[];
   readonly strays: readonly Stray[];
   /** The keys of all that is missing at the end of the run: items, and old replicas. */

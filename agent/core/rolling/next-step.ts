@@ -10,7 +10,7 @@ import { Inquiry, nodeIn, type SeenCluster } from './facts.ts';
 import { clusterObstacles, faultsIn, faultsOfCheckup, stopFindings, whyAbsent } from './gates.ts';
 import { emptyNode, placeAnew, standbyOf, waitForRest } from './guests-away.ts';
 import { ledgerOf, type Running } from './ledger.ts';
-import { observed, withRunning, withStopOf } from './observe.ts';
+import { observed, withHaEffects, withRunning, withStopOf } from './observe.ts';
 import { waitForCopies, waitForGates, withGaps } from './pass-gates.ts';
 import { wouldStartOn } from './plan.ts';
 import type { Run, Turn } from './run.ts';
@@ -41,6 +41,11 @@ export function nextStep(run: Run, seen: SeenCluster, times: Times): Step {
   if (inquiry.open.length > 0) return { kind: 'ask', questions: inquiry.open };
   // Only the ledger is new.
   if (step.kind === 'wait' && step.run !== run) return { ...step, run: { ...step.run, revision: run.revision + 1 } };
+  if (step.kind === 'act' && step.action.kind === 'standby' && step.action.isOn) {
+    const forecast = inquiry.known({ kind: 'forecast', node: step.action.node, after: [] });
+    const effects = forecast?.ok === true ? forecast.value.effects : [];
+    return { ...step, run: withHaEffects(step.run, seen, effects), after: withHaEffects(step.after, seen, effects) };
+  }
   if (step.kind !== 'act' || !('vmid' in step.action)) return step;
   const { kind, vmid } = step.action;
   const isContainer = seen.guests.some((one) => one.vmid === vmid && one.kind === 'container');

@@ -1,6 +1,7 @@
 /** Notes what runs when a run begins, and follows it while the run lasts. Pure. */
 import type { SeenCluster } from './facts.ts';
 import { keyOfWorkload } from '../health/baseline/workloads.ts';
+import type { HaEffect } from './ha-forecast.ts';
 import { ledgerOf, runningIn, type Ledger, type Running, type Trip } from './ledger.ts';
 import { isRebootDue, type Run } from './run.ts';
 
@@ -26,7 +27,7 @@ function bootsIn({ ledger, turn }: Run, { cluster, nodes }: SeenCluster): Ledger
   return Object.fromEntries(all.filter(([name]) => name !== turn?.node || !isRebootDue(turn)).sort());
 }
 
-const tripOf = (item: Running): Trip => ({
+export const tripOf = (item: Running): Trip => ({
   key: keyOfWorkload(item),
   name: item.name,
   node: item.nodes[0] ?? '',
@@ -66,6 +67,23 @@ export function withStopOf(run: Run, vmid: number, nowMs: number): Run {
   const trip = ledger.trips.find(({ key }) => key === keyOfWorkload(item)) ?? tripOf(item);
   const others = ledger.trips.filter((one) => one !== trip);
   return { ...run, ledger: { ...ledger, trips: [...others, { ...trip, offSinceMs: trip.offSinceMs ?? nowMs }] } };
+}
+
+const RESTARTS: readonly HaEffect['kind'][] = ['moves', 'restarts', 'stops'];
+
+/** Notes how HA will move each item when the standby of a node begins and ends. */
+export function withHaEffects(run: Run, { guests }: SeenCluster, effects: readonly HaEffect[]): Run {
+  const ledger = ledgerOf(run);
+  const keysOf = (kinds: readonly HaEffect['kind'][], isOfRole: boolean): string[] => {
+    const ids = effects.flatMap(({ kind, resource }) => (kinds.includes(kind) ? resource : []));
+    const vmids = guests.flatMap(({ ha, vmid }) => (ha !== null && ids.includes(ha.id) ? `${vmid}` : []));
+    return ledger.ran
+      .filter(({ id, kind }) => (kind === 'promoted') === isOfRole && (kind === 'guest' ? vmids : ids).includes(id))
+      .map(keyOfWorkload);
+  };
+  const restarted = [...(ledger.restarted ?? []), ...keysOf(RESTARTS, false), ...keysOf(['switches', 'demotes'], true)];
+  const migrated = [...(ledger.migrated ?? []), ...keysOf(['migrates'], false)];
+  return { ...run, ledger: { ...ledger, restarted: [...new Set(restarted)], migrated: [...new Set(migrated)] } };
 }
 
 /** Brings the ledger up to date. Returns the same object when nothing is new. */

@@ -66,6 +66,8 @@ const ledger = z.object({
       offSinceMs: z.nullable(z.number()),
     }),
   ),
+  restarted: z.exactOptional(words),
+  migrated: z.exactOptional(words),
   turns: z.array(z.object({ node: z.string(), tookMs: z.number(), packages: z.nullable(packages) })),
   strays: z.array(z.object({ vmid: z.number(), name: z.string(), home: z.string() })),
   lost: z.exactOptional(words),

@@ -391,3 +391,33 @@ describe('a node that dies at any step', () => {
 test('the plan says once that no other node may fail', async () => {
   assert.equal(planText(await planOf(cluster())).match(/cannot tolerate another node failure/g)?.length, 1);
 });
+
+describe('the result of a run', () => {
+  async function resultWith(kind: 'moves' | 'migrates' | 'restarts'): Promise<string> {
+    const world = cluster({ hasHa: true });
+    world.services.push({ id: 'address', node: 'pve1', onlyOn: null }, { id: 'web', node: 'pve2', onlyOn: null });
+    const ask = world.ask.bind(world);
+    const effect = {
+      resource: kind === 'restarts' ? 'web' : 'address',
+      when: 'begin',
+      kind,
+      node: 'pve1',
+      to: 'pve2',
+    } as const;
+    world.ask = (question) => (question.kind === 'forecast' ? ok({ choices: [], effects: [effect] }) : ask(question));
+    return runText(await (await SimulatedRun.begin(world, { ...FIRST, shutDown: ['web'] })).lead());
+  }
+
+  test('says that HA has stopped and started a service, although no look has seen that', async () => {
+    assert.match(await resultWith('moves'), /address: \d moves?, stopped and started, downtime not measured\n/);
+  });
+
+  test('has "no downtime seen" only for a service that HA has migrated live', async () => {
+    assert.match(await resultWith('migrates'), /address: \d moves?, no downtime seen\n/);
+    assert.match(await resultWith('restarts'), /address: \d moves?, downtime not measured\n/);
+  });
+
+  test('lists a service that HA has restarted in its place', async () => {
+    assert.match(await resultWith('restarts'), /web: stopped and started, downtime not measured\n/);
+  });
+});
