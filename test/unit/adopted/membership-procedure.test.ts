@@ -99,11 +99,24 @@ test('fault tolerance counts two_node, a QDevice and the nodes that are offline'
     );
     return `totem {\ncluster_name: c\n}\nnodelist {\n${nodes.join('')}}\nquorum {\nprovider: corosync_votequorum\n${quorum}\n}\n`;
   };
-  assert.deepEqual(compareTolerance(conf(3), conf(2)), { before: 1, after: 0 });
-  assert.deepEqual(compareTolerance(conf(3), conf(2, 'two_node: 1')), { before: 1, after: 1 });
-  assert.deepEqual(compareTolerance(conf(2), conf(2, 'device {\nmodel: net\nvotes: 1\nnet {\nhost: q\n}\n}')), {
-    before: 0,
-    after: 1,
+  const faults = (offline: readonly number[] = [], witnessAway = false) => ({
+    status: { members: offline.map((nodeId) => ({ nodeId, state: 'absent' })) },
+    view: { facts: { witnessAway } },
   });
-  assert.deepEqual(compareTolerance(conf(5), conf(3), [4, 5]), { before: 0, after: 1 });
+  assert.deepEqual(compareTolerance(faults(), conf(3), conf(2)), { before: 1, after: 0 });
+  assert.deepEqual(compareTolerance(faults(), conf(3), conf(2, 'two_node: 1')), { before: 1, after: 1 });
+  assert.deepEqual(
+    compareTolerance(faults(), conf(2), conf(2, 'device {\nmodel: net\nvotes: 1\nnet {\nhost: q\n}\n}')),
+    {
+      before: 0,
+      after: 1,
+    },
+  );
+  assert.deepEqual(compareTolerance(faults([4, 5]), conf(5), conf(3)), { before: 0, after: 1 });
+  // A QDevice that does not vote protects nothing, before its removal or after another change.
+  const device = 'device {\nmodel: net\nvotes: 1\nnet {\nhost: q\n}\n}';
+  const removal = [conf(2, device), conf(2, 'two_node: 1')] as const;
+  assert.deepEqual(compareTolerance(faults(), ...removal), { before: 1, after: 1 });
+  assert.deepEqual(compareTolerance(faults([], true), ...removal), { before: 0, after: 1 });
+  assert.deepEqual(compareTolerance(faults([], true), conf(4, device), conf(2, device)), { before: 1, after: 0 });
 });

@@ -249,7 +249,7 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
     ],
     confirmations: [...parts.flatMap(({ confirmations }) => confirmations), ...qdevice.confirmations],
     losses: [...parts.flatMap(({ losses }) => losses), ...describeLostComments(present), ...qdevice.losses],
-    tolerance: compareTolerance(present, after),
+    tolerance: compareTolerance(survey, present, after),
     health: guardHealth(survey, { after, joining: links }),
     steps: [backup, ...qdevice.prepare, ...disarm.steps, ...qdevice.remove, ...progress.steps, ...qdevice.setUp],
   });

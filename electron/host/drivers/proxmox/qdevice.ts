@@ -93,7 +93,7 @@ async function planAddition(fleet: Fleet, clusterId: string, server: RemoteHost)
       ),
       ...preparation.losses,
     ],
-    tolerance: compareTolerance(present, after),
+    tolerance: compareTolerance(survey, present, after),
     health: guardHealth(survey, { after }),
     steps: [
       backupStep(runner, 'qdevice-setup', [LOCAL_CONF]),
@@ -126,7 +126,7 @@ async function planRemoval(fleet: Fleet, clusterId: string): Promise<PreparedPro
       ...describeLostComments(present),
       `Nothing changes on ${device.host}: corosync-qnetd keeps running, and SSH keys of the nodes stay authorized there.`,
     ],
-    tolerance: compareTolerance(present, after),
+    tolerance: compareTolerance(survey, present, after),
     health: guardHealth(survey, { after }),
     steps: removalSteps({ runner, nodes }, present),
   });

@@ -142,7 +142,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
       ...describeLostComments(present),
       ...qdevice.losses,
     ],
-    tolerance: compareTolerance(present, after, nodeIds),
+    tolerance: compareTolerance(survey, present, after, nodeIds),
     health: guardHealth(survey, { after }),
     steps: [
       backupStep(member.host, 'before-removal', [TREE_CONF]),

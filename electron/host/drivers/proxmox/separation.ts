@@ -199,7 +199,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     checks: [...findings.checks, ...disarm.checks, ...qdevice.checks],
     confirmations: [...findings.confirmations, ...qdevice.confirmations],
     losses: [...findings.losses, ...qdevice.losses, ...describeLostComments(present)],
-    tolerance: compareTolerance(present, qdevice.after, isMember ? [] : [nodeId]),
+    tolerance: compareTolerance(survey, present, qdevice.after, isMember ? [] : [nodeId]),
     health: guardHealth(survey, { after: qdevice.after, accepted: findings.accepted }),
     steps: [
       backupStep(first.host, 'separation', [LOCAL_CONF]),

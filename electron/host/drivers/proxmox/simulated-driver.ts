@@ -41,7 +41,7 @@ const planJoin: PlanJoin = async (fleet, clusterId, [link]) => {
   const procedure = prepareProcedure({
     tool: 'pvecm',
     checks: [check],
-    tolerance: compareTolerance(survey.present, after),
+    tolerance: compareTolerance(survey, survey.present, after),
     health: guardHealth(survey, { after, joining: [link] }),
     steps: [
       commandStep(new TrialHost(name, nodeId, link.ssh), { id: 'pvecm', title: `Join ${name} with pvecm`, command }),

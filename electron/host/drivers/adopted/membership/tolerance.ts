@@ -1,15 +1,24 @@
-/** Computes how many node failures a cluster tolerates before and after a membership change. Pure. */
+/** Computes how many node failures a cluster tolerates before and after a membership change, with the faults that it has now. Pure. */
 import { forecastVotes } from '../../../../../agent/core/conf/voting.ts';
+import type { ClusterFacts } from '../../../../../agent/core/health/cluster/facts.ts';
 import type { ProcedurePlan } from '../../../api.ts';
 
 const READER = { dialect: 'corosync3', hasTree: false } as const;
 
-/** `offline`: the ids of the nodes that have failed already. */
-export const compareTolerance = (
+/** A survey has these. */
+interface PresentFaults {
+  readonly status: { readonly members: readonly { readonly nodeId: number; readonly state: string }[] };
+  readonly view: { readonly facts: Pick<ClusterFacts, 'witnessAway'> };
+}
+
+/** `leaving`: the ids of further nodes that count as failed. */
+export function compareTolerance(
+  { status, view }: PresentFaults,
   before: string,
   after: string,
-  offline: readonly number[] = [],
-): NonNullable<ProcedurePlan['tolerance']> => ({
-  before: forecastVotes(before, offline, READER).tolerated,
-  after: forecastVotes(after, offline, READER).tolerated,
-});
+  leaving: readonly number[] = [],
+): NonNullable<ProcedurePlan['tolerance']> {
+  const offline = [...leaving, ...status.members.flatMap(({ nodeId, state }) => (state === 'absent' ? nodeId : []))];
+  const count = (text: string): number => forecastVotes(text, offline, READER, !view.facts.witnessAway).tolerated;
+  return { before: count(before), after: count(after) };
+}

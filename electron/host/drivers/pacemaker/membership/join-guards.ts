@@ -120,13 +120,7 @@ export async function prepareJoinGuards(
       ...(await checkWatchdogs(survey, { before: survey.running, after, restarts: false })),
     ],
     losses: perHost.flatMap(({ losses }) => losses),
-    tolerance: predicted.ok
-      ? compareTolerance(
-          survey.running,
-          after,
-          absentOf(survey).map(({ nodeId }) => nodeId),
-        )
-      : null,
+    tolerance: predicted.ok ? compareTolerance(survey, survey.running, after) : null,
     health: guardHealth(survey, { after, joining: hosts }),
     pausesQuorum: quorumChecks.length > 0,
     usesSbd: clusterSbd !== null,

@@ -17,7 +17,7 @@ import type { HealthGuard, HostStep } from '../../adopted/membership/procedure.t
 import { describeRemoval, findLeaving } from '../../adopted/membership/removal-plan.ts';
 import { compareTolerance } from '../../adopted/membership/tolerance.ts';
 import { checkWatchdogs } from '../../adopted/self-fencing.ts';
-import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
+import { surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
@@ -115,11 +115,7 @@ export async function prepareRemovalGuards(
       ...(cib === null ? [] : describeNodeReferences(cib, node.nodeId, node.name)),
       describeOwnFiles(node, survey.manager === 'pacemaker'),
     ]),
-    tolerance: compareTolerance(
-      survey.running,
-      after,
-      absentOf(survey).map(({ nodeId }) => nodeId),
-    ),
+    tolerance: compareTolerance(survey, survey.running, after),
     health: guardHealth(survey, { after, accepted: forecast?.accepted ?? [] }),
     steps: {
       backup: [

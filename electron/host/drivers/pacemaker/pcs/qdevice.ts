@@ -92,7 +92,7 @@ const add: QDevicePlanners['add'] = async (fleet, clusterId, link) => {
       ...describeServerAccess(server),
       ...trust.losses,
     ],
-    tolerance: compareTolerance(running, after),
+    tolerance: compareTolerance(survey, running, after),
     health: guardHealth(survey, { after }),
     steps: [
       ...installation.steps,
@@ -171,11 +171,7 @@ const remove: QDevicePlanners['remove'] = async (fleet, clusterId) => {
       ...describeRewrite(present),
       ...skipped.losses,
     ],
-    tolerance: compareTolerance(
-      running,
-      after,
-      offline.map(({ nodeId }) => nodeId),
-    ),
+    tolerance: compareTolerance(survey, running, after),
     health: guardHealth(survey, { after }),
     steps: [
       ...installation.steps,
