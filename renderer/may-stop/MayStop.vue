@@ -14,12 +14,15 @@ const {
   nodeId,
   kind = 'off',
   onlyObjections = false,
+  isAnswer = false,
 } = defineProps<{
   clusterId: string;
   nodeId: number;
   kind?: StopKind;
   /** Hides a plain yes, which would contradict a plan that has checks of its own. */
   onlyObjections?: boolean;
+  /** It stands below the question whether the node may stop. Elsewhere a green "Yes" would recommend the action. */
+  isAnswer?: boolean;
 }>();
 
 const { answer, error, facts } = useStopAnswer(clusterId, nodeId, kind);
@@ -31,12 +34,12 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
   <Loading v-if="answer === null || facts === null" text="Checking the nodes" />
   <Banner
     v-else-if="!onlyObjections || answer.answer !== 'yes' || error !== null"
-    :tone="TONES[answer.answer]"
+    :tone="isAnswer || answer.answer !== 'yes' ? TONES[answer.answer] : 'quiet'"
     data-testid="may-stop"
     :data-answer="answer.answer"
   >
     <div class="answer">
-      <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
+      <p class="headline" data-testid="may-stop-headline">{{ isAnswer ? answer.headline : answer.statement }}</p>
       <FindingList v-if="isExplained" :findings="answer.findings" plain />
       <p v-if="error !== null">Some checks could not be completed: {{ error }}</p>
       <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />

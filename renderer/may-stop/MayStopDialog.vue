@@ -24,7 +24,7 @@ const canBegin = computed(() => (member.value?.hostId ?? null) !== null && membe
     data-testid="may-stop-dialog"
     @close="emit('close')"
   >
-    <MayStop :cluster-id="clusterId" :node-id="nodeId" />
+    <MayStop :cluster-id="clusterId" :node-id="nodeId" is-answer />
     <template #actions>
       <Button v-if="canBegin" @click="dialogs.open({ kind: 'standby', clusterId, nodeId })"
         >Put in {{ standbyWords(cluster).name }}…</Button

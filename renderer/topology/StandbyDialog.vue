@@ -36,6 +36,6 @@ const begin = (): Promise<void> => backend.setStandby(clusterId, nodeId, true);
       {{ manager }} will move the resources on {{ name }} to other nodes. They may move back when {{ mode }} ends.
     </p>
     <h3>Is it safe to shut down {{ name }}?</h3>
-    <MayStop :cluster-id="clusterId" :node-id="nodeId" />
+    <MayStop :cluster-id="clusterId" :node-id="nodeId" is-answer />
   </ActionDialog>
 </template>

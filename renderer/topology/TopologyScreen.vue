@@ -314,7 +314,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             :gain="drag === null ? gain : null"
           />
           <PlanPanel v-if="planned !== null" :key="planned.opened" :cluster="cluster" :planned="planned" />
-          <RunPanel v-else-if="run !== null" :key="run.run.id" :cluster="cluster" :view="run" />
+          <RunPanel v-else-if="run !== null && isRunOpen" :key="run.run.id" :cluster="cluster" :view="run" />
           <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
           <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
           <FailurePanel v-if="whatIf !== null" :cluster="cluster" :broken="broken" />
@@ -336,6 +336,8 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           >
             <template #quorum><ToleranceList :cluster="cluster" :broken="broken" /></template>
           </HealthPanel>
+          <!-- A result stays for a day, and the present state matters more. -->
+          <RunPanel v-if="run && !isRunOpen && !planned" :key="run.run.id" :cluster="cluster" :view="run" />
           <Menu opens="right-click" :entries="() => aim()">
             <div @contextmenu.capture="takeAim">
               <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">

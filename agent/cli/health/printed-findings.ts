@@ -33,9 +33,10 @@ export const printedProblem = ({ cells, hosts, id, link, message, remedy, severi
 
 const WEIGHTS = { error: 'prevents', warning: 'costs', info: 'fact' } as const;
 
-export const printedAnswer = (said: StopAnswer) => ({
-  ...said,
-  findings: said.findings.map(({ id, message, severity }) => ({ id, weight: WEIGHTS[severity], sentence: message })),
+export const printedAnswer = ({ answer, findings, headline }: StopAnswer) => ({
+  answer,
+  headline,
+  findings: findings.map(({ id, message, severity }) => ({ id, weight: WEIGHTS[severity], sentence: message })),
 });
 
 export const printedCheck = ({ answer, id, results }: Check) => ({

@@ -11,6 +11,8 @@ export interface StopAnswer {
   readonly answer: 'yes' | 'yes-but' | 'no';
   /** One line without a full stop: "No: the rest would lose quorum". */
   readonly headline: string;
+  /** The same without yes and no, for a place that asks another question, such as "Remove pve3?". */
+  readonly statement: string;
   /** The worst first. */
   readonly findings: readonly StopFinding[];
 }
@@ -19,13 +21,14 @@ export function mayStop(facts: StopFacts): StopAnswer {
   const found = worstFirst(findings(facts));
   const [worst] = found;
   const prices = found.flatMap(({ severity, summary }) => (severity === 'warning' ? (summary ?? []) : []));
-  const [answer, headline]: [StopAnswer['answer'], string] =
+  const price = listed([...new Set(prices)]);
+  const [answer, headline, statement]: [StopAnswer['answer'], string, string] =
     worst?.severity === 'error'
-      ? ['no', `No: ${worst.summary ?? ''}`]
+      ? ['no', `No: ${worst.summary ?? ''}`, `Not safe: ${worst.summary ?? ''}`]
       : worst?.severity === 'warning'
-        ? ['yes-but', `Yes, but ${listed([...new Set(prices)])}`]
-        : ['yes', 'Yes'];
-  return { answer, headline, findings: found };
+        ? ['yes-but', `Yes, but ${price}`, `Warning: ${price}`]
+        : ['yes', 'Yes', 'The checks found no problems'];
+  return { answer, headline, statement, findings: found };
 }
 
 function findings(facts: StopFacts): readonly StopFinding[] {

@@ -108,6 +108,8 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   showRun(run);
   const button = (name: string) => shown('run-end').getByRole('button', { name });
   await button('Clear error for db…').waitFor();
+  const top = async (id: string): Promise<number> => (await shown(id).boundingBox())?.y ?? NaN;
+  assert.ok((await top('health')) < (await top('rolling-run')), 'the result pushes Health down');
   await pictures(view, 'result');
   assert.deepEqual(await accessibilityProblems(page), []);
   await button('Start osd.3').click();
@@ -117,4 +119,13 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   await page.getByRole('dialog').getByRole('button', { name: 'Clear error' }).click();
   await gets(ha.cleared);
   assert.deepEqual([repaired, ha.cleared], [['ceph:osd.3', 'replica:200-0'], ['db']]);
+});
+
+test('the question whether to remove a node is not answered with "Yes"', async () => {
+  guests.shown = { guests: [], missing: [] };
+  show({});
+  await shown('node-pve3').click({ button: 'right' });
+  await shown('menu-remove-node').click();
+  await shown('remove-dialog').getByText('The checks found no problems').waitFor();
+  assert.doesNotMatch(await shown('remove-dialog').innerText(), /\bYes\b/);
 });
