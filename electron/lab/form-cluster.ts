@@ -140,7 +140,7 @@ async function join(
         request: { ...requestOf(node.name, []), addresses: [{ link: 0, address: node.address }] },
       })),
       // `settle` asks the other members afterwards.
-      others: [],
+      onlookers: [member, ...newcomers].map(({ agent, node }) => ({ name: node.name, report: () => agent.watch() })),
       operation: `lab-join-${name}-${process.pid}`,
       onStep: () => undefined,
       signal: new AbortController().signal,

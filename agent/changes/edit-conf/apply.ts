@@ -307,10 +307,11 @@ function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMetho
   ];
 }
 
-/** The apply that is not over, or null; also null where the tree cannot be read. A join has its own steps. */
+/** The apply that is not over, or null; also null where the tree cannot be read. A join and its first votes have their own steps. */
 export async function openApply(node: Pick<Node, 'tree' | 'onTrial'>): Promise<OpenApply | null> {
   const rollout = await lastRollout(node.tree).catch(() => null);
   if (!isOpen(rollout) || !isOfConf(rollout) || joiningOf(rollout).length > 0) return null;
+  if (rollout.change.voteless !== undefined) return null;
   const here = node.onTrial();
   return {
     ...summary(rollout),

@@ -1,6 +1,7 @@
 /** Upgrades or removes the agent of a host, by the version that this app has. */
 import { bootstrapAgent, detectAgent, readManifest, removeAgent, whyNotRemove } from '../agent/bootstrap.ts';
 import type { SshConnection } from '../ssh/connection.ts';
+import type { RemoteHostOptions } from './host-options.ts';
 
 export async function uninstallAgent(ssh: SshConnection, bundleDirectory: string): Promise<void> {
   const bundled = await readManifest(bundleDirectory).catch(() => null);
@@ -21,4 +22,15 @@ export async function upgradeLabAgent(
   const done = await bootstrapAgent(ssh, bundleDirectory, onProgress);
   if (!done.ok) throw new Error(done.error);
   return true;
+}
+
+/** Resolves to the notes of the installation on the host. Rejects with the reason. */
+export async function installBundledAgent(
+  ssh: SshConnection,
+  { bundleDirectory, fetchRuntime }: Pick<RemoteHostOptions, 'bundleDirectory' | 'fetchRuntime'>,
+  onProgress: (doing: string, fraction: number) => void,
+): Promise<readonly string[]> {
+  const done = await bootstrapAgent(ssh, bundleDirectory, onProgress, fetchRuntime);
+  if (!done.ok) throw new Error(done.error);
+  return done.value.notes;
 }

@@ -11,6 +11,7 @@ import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { hearsNobody } from '../../../agent/core/health/cluster/node-state.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
+import { withoutOwnRestart } from '../../../agent/core/health/cluster/running-changes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
 import { isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
@@ -112,7 +113,7 @@ export function observeCluster(
     })),
     lastNodes: previous?.members ?? [],
     ...operation,
-    shownBefore: previous?.findings ?? [],
+    shownBefore: [previous, ...(previous?.members ?? [])].flatMap((shown) => shown?.findings ?? []),
   };
   return { cluster, known, resets };
 }
@@ -239,7 +240,8 @@ function describeNode(
   const own = node.host?.isLive === true ? node.host : null;
   // A node that is cut off takes the others for dead. The ring that is shown knows better.
   const isMistaken = state === 'absent' && faults.some(hearsNobody);
-  const findings = isMistaken ? faults.filter((found) => !hearsNobody(found)) : faults;
+  const unexpected = withoutOwnRestart(faults, node, facts.shownBefore);
+  const findings = isMistaken ? unexpected.filter((found) => !hearsNobody(found)) : unexpected;
   const { contest } = facts.cluster;
   // A node's own words end with its advice, such as to start its engine.
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;

@@ -7,7 +7,7 @@ import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginState, SecretQuestion } from '../api.ts';
-import { bootstrapAgent, detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
+import { detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
@@ -22,7 +22,7 @@ import { HostLogin, type MountSign } from './host-login.ts';
 import { observeConnection } from '../ssh/observed-connection.ts';
 import { CONNECTION_CLOSED, stoppedAnswering } from '../ssh/login-failures.ts';
 import { unlessSilent } from '../ssh/silence.ts';
-import { uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
+import { installBundledAgent, uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
 import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
@@ -71,6 +71,8 @@ export class RemoteHost {
   #client: AgentClient | null = null;
   #pulse: AgentPulse | null = null;
   #installing: Promise<unknown> | null = null;
+  /** When the last installation ended with an answer of its agent, or without one. Infinity until then. */
+  #replacedMs = 0;
   readonly #login = new HostLogin((question) => this.#options.remembered?.forget(this.id, question));
   readonly secrets: Secrets = this.#login.secrets;
   #stopped = false;
@@ -239,18 +241,12 @@ export class RemoteHost {
   }
 
   /** Installs or upgrades the agent, and waits until it answers. Resolves to its notes on the host. Rejects with the reason. */
-  async install(onProgress: (doing: string, fraction: number) => void = () => undefined): Promise<readonly string[]> {
-    let notes: readonly string[] = [];
-    await this.#replaceAgent(async (ssh) => {
-      const tell = (doing: string, fraction: number): void => {
-        this.#setAgent({ kind: 'installing', doing, fraction });
-        onProgress(doing, fraction);
-      };
-      const done = await bootstrapAgent(ssh, this.#options.bundleDirectory, tell, this.#options.fetchRuntime);
-      if (!done.ok) throw new Error(done.error);
-      ({ notes } = done.value);
-    });
-    return notes;
+  install(onProgress: (doing: string, fraction: number) => void = () => undefined): Promise<readonly string[]> {
+    const tell = (doing: string, fraction: number): void => {
+      this.#setAgent({ kind: 'installing', doing, fraction });
+      onProgress(doing, fraction);
+    };
+    return this.#replaceAgent((ssh) => installBundledAgent(ssh, this.#options, tell));
   }
 
   /** Goes back to a version of the agent that is still there, and waits until it answers. Rejects with the reason. */
@@ -258,28 +254,29 @@ export class RemoteHost {
     await this.#replaceAgent((ssh) => returnToAgent(ssh, version));
   }
 
-  async #replaceAgent(replace: (ssh: SshConnection) => Promise<void>): Promise<void> {
+  async #replaceAgent<Done>(replace: (ssh: SshConnection) => Promise<Done>): Promise<Done> {
     const ssh = this.#ssh;
     if (ssh === null) throw new Error(notConnected(this.entry.name));
-    if (this.#installing !== null) throw new Error(`The agent is already being installed on ${this.entry.name}.`);
-    const work = replace(ssh);
-    this.#installing = work;
+    if (this.#installing !== null || this.#replacedMs === Infinity)
+      throw new Error(`The agent is already being installed on ${this.entry.name}.`);
+    this.#replacedMs = Infinity;
     try {
-      await work;
+      const done = await (this.#installing = replace(ssh)).finally(() => (this.#installing = null));
+      // The client of the former agent counts as reachable for a moment after it is closed.
+      const former = this.#client;
+      const isBack = (): boolean => this.reachable && this.#client !== former;
+      former?.close();
+      this.#setAgent({ kind: 'installing', doing: 'Connecting to the agent', fraction: 1 });
+      this.#pause.wake();
+      await until(() => isBack() || this.#stopped, 30_000, 50);
+      if (!isBack()) throw new Error(agentSilentOn(this.entry.name));
+      return done;
     } catch (error) {
       this.#setAgent({ kind: 'failed', reason: messageOf(error) });
       throw error;
     } finally {
-      this.#installing = null;
+      this.#replacedMs = Date.now();
     }
-    // The client of the former agent counts as reachable for a moment after it is closed.
-    const former = this.#client;
-    const isBack = (): boolean => this.reachable && this.#client !== former;
-    former?.close();
-    this.#setAgent({ kind: 'unknown' });
-    this.#pause.wake();
-    await until(() => isBack() || this.#stopped, 30_000, 50);
-    if (!isBack()) throw new Error(agentSilentOn(this.entry.name));
   }
 
   async uninstall(): Promise<void> {
@@ -415,7 +412,7 @@ export class RemoteHost {
       if (lost()) return;
       if (this.ssh === null) return void (await this.#pause.wait(5000));
       const kind = error instanceof LimitExceeded ? 'refused' : 'failed';
-      this.#setAgent({ kind, reason: messageOf(error) }, true);
+      this.#noteNoAgent({ kind, reason: messageOf(error) });
       await this.#pause.wait(5000);
     }
   }
@@ -427,7 +424,7 @@ export class RemoteHost {
       // A failed poll of a busy host is ignored; its last observation then ages.
       if (!this.lab) await this.#poll(ssh, []).catch(unlessLimitExceeded(null));
       // Keep the reason of a failed installation.
-      if (this.agent.kind !== 'failed' || this.#hasAgentEnded) this.#setAgent({ kind: 'absent' });
+      if (this.agent.kind !== 'failed' || this.#hasAgentEnded) this.#noteNoAgent({ kind: 'absent' });
       const pauseMs = this.lab ? LAB_SEARCH_MS : paceOf(this.#options).inspectMs;
       if (lost() || this.#stopped || (await this.#pause.wait(pauseMs)) || this.lab) return;
     }
@@ -459,8 +456,9 @@ export class RemoteHost {
     const wasAnswering = this.reachable || this.#isWatched;
     this.sources.takeReading(reading);
     // The process of a deleted agent goes on reporting, but nothing that it starts works.
-    if (valueOf(reading.observation.installation)?.isDeleted === true && this.#installing === null)
-      this.#client?.close();
+    const { installation } = reading.observation;
+    const isCurrent = this.#installing === null && (installation?.atMs ?? 0) > this.#replacedMs;
+    if (valueOf(installation)?.isDeleted === true && isCurrent) this.#client?.close();
     const hasFailed = this.agent.kind === 'failed' || this.#pulse?.isSilent === true;
     if (this.#isAgentless || (hasFailed && Date.now() - this.heardMs > GIVES_UP_MS)) this.sources.dropReport();
     if (this.adopted !== null) this.#options.events.inspected(reading);
@@ -501,7 +499,7 @@ export class RemoteHost {
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
       const reason = await client.closed;
       if (reason instanceof LimitExceeded) throw reason;
-      if (this.#installing === null) this.#setAgent({ kind: 'failed', reason: reason.message }, true);
+      if (this.#installing === null) this.#noteNoAgent({ kind: 'failed', reason: reason.message });
     } finally {
       limited.stop();
       this.#pulse.stop();
@@ -552,6 +550,11 @@ export class RemoteHost {
   #setConnection(state: ConnectionState): void {
     this.connection = state;
     this.#options.events.changed();
+  }
+
+  /** An installation ends the former agent on purpose, and outdates a search that has found none. It reports its own result. */
+  #noteNoAgent(state: AgentState): void {
+    if (this.#replacedMs !== Infinity || state.kind === 'refused') this.#setAgent(state, state.kind !== 'absent');
   }
 
   #setAgent(state: AgentState, hasEnded = false): void {

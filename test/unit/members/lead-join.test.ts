@@ -29,7 +29,7 @@ class Played {
     };
   }
 
-  lead(names: readonly string[], change: Partial<JoinPorts> = {}): Promise<void> {
+  lead(names: readonly string[], change: Partial<JoinPorts> = {}): Promise<string | null> {
     let next = 2;
     return leadJoin({
       member: {
@@ -106,14 +106,30 @@ describe('a join of several hosts', () => {
     played.voters = [1, 2];
     await assert.rejects(
       played.lead(['a', 'b']),
-      /^Error: a and b have joined\. But pve1 does not report a vote for all of them\. Run "pvecm status" there to check the membership\.$/,
+      /^Error: The join of a and b is not confirmed: pve1 does not report a vote for all of them\. Run "pvecm status" there to check the membership\.$/,
     );
     assert.deepEqual(played.steps.at(-1)?.output, ['pve1 does not see b']);
   });
 
   test('does not take the silence of a member for its answer', async () => {
     const onlookers = [{ name: 'pve1', voters: async () => null }];
-    await assert.rejects(new Played().lead(['a'], { onlookers }), /a has joined\. But pve1 could not be queried\./);
+    await assert.rejects(new Played().lead(['a'], { onlookers }), /of a is not confirmed: pve1 could not be queried\./);
+  });
+
+  test('asks a member again that has missed a query', async () => {
+    const answers = [null, [1], null, [1, 2]];
+    const onlookers = [{ name: 'pve1', voters: async () => answers.shift() ?? null }];
+    assert.equal(await new Played().lead(['a'], { onlookers }), null);
+  });
+
+  test('does not fail for a silent member when the others see the new node', async () => {
+    const played = new Played();
+    const onlookers = [
+      { name: 'pve1', voters: async () => [1, 2] },
+      { name: 'pve9', voters: async () => null },
+    ];
+    assert.match((await played.lead(['a'], { onlookers })) ?? '', /^pve9 could not be queried\. Run "pvecm status"/);
+    assert.equal(played.steps.at(-1)?.state, 'done');
   });
 
   test('of one host speaks of that host', async () => {

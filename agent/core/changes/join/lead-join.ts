@@ -60,10 +60,10 @@ const POLL_MS = 250;
 const POLL_PER_NODE_MS = 30;
 
 /**
- * Resolves when all hosts are members. Rejects with a sentence that names the host which could not join, and says what has become of
- * the others.
+ * Resolves when all hosts are members: to null, or to sentences on the members that could not confirm it. Rejects with a sentence that
+ * names the host which could not join, and says what has become of the others.
  */
-export async function leadJoin(ports: JoinPorts): Promise<void> {
+export async function leadJoin(ports: JoinPorts): Promise<string | null> {
   const { hosts, signal } = ports;
   const { engine, isTogether } = await checked(ports);
   throwIfCancelled(signal);
@@ -75,7 +75,7 @@ export async function leadJoin(ports: JoinPorts): Promise<void> {
     joined.push(...ended.joined);
     if (ended.failure !== null) throw failed(ended.failure, joined, hosts.length);
   }
-  await untilSeen(ports, joined, engine);
+  return untilSeen(ports, joined, engine);
 }
 
 /** Puts the first failure and its effects on all hosts into one error. */
@@ -181,8 +181,8 @@ async function untilSeen(
   { clock, member, onlookers, onStep }: JoinPorts,
   nodes: readonly Joined[],
   engine: EngineKind | null,
-): Promise<void> {
-  if (onlookers.length === 0) return;
+): Promise<string | null> {
+  if (onlookers.length === 0) return null;
   const names = listNames(nodes);
   const step = { id: 'verify', title: `Check that every member lists ${names}`, command: 'pvecm nodes' };
   const output: string[] = [];
@@ -194,17 +194,20 @@ async function untilSeen(
   const silent: string[] = [];
   await Promise.all(
     onlookers.map(async ({ name, voters }) => {
-      let missing: readonly Joined[] | null = nodes;
+      let missing = nodes;
+      let seen: readonly number[] | null;
       for (let end = clock.monotonic() + withinMs; ; await clock.sleep(pollMs)) {
         // Only a look that began after the deadline ends the wait.
         const isLast = clock.monotonic() >= end;
-        const seen = await voters();
-        const before: number = missing.length;
-        missing = seen === null ? null : nodes.filter(({ nodeId }) => !seen.includes(nodeId));
-        if (missing === null || missing.length === 0 || isLast) break;
+        const now = await voters();
+        const before = missing.length;
+        seen = now;
+        // A busy member may miss one query, and the connection to its agent may be new.
+        if (now !== null) missing = nodes.filter(({ nodeId }) => !now.includes(nodeId));
+        if (missing.length === 0 || isLast) break;
         if (missing.length < before) end = clock.monotonic() + withinMs;
       }
-      if (missing === null) {
+      if (seen === null) {
         silent.push(name);
         output.push(`${name} could not be queried`);
       } else if (missing.length > 0) {
@@ -214,14 +217,15 @@ async function untilSeen(
       say('running');
     }),
   );
-  say(blind.length + silent.length > 0 ? 'failed' : 'done');
+  const isUnconfirmed = blind.length > 0 || silent.length === onlookers.length;
+  say(isUnconfirmed ? 'failed' : 'done');
   const it = nodes.length === 1 ? 'it' : 'all of them';
   const faults = [
     ...(blind.length > 0 ? [`${listed(blind)} ${blind.length === 1 ? 'does' : 'do'} not report a vote for ${it}`] : []),
     ...(silent.length > 0 ? [`${listed(silent)} could not be queried`] : []),
   ];
-  if (faults.length > 0)
-    throw new Error(
-      `${haveJoined(nodes)} But ${faults.join(', and ')}. Run "pvecm status" there to check the membership.`,
-    );
+  if (faults.length === 0) return null;
+  const sentences = `${faults.join(', and ')}. Run "pvecm status" there to check the membership.`;
+  if (isUnconfirmed) throw new Error(`The join of ${names} is not confirmed: ${sentences}`);
+  return sentences;
 }

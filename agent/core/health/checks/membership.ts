@@ -6,6 +6,7 @@ import { toSentence, withoutFullStop } from '../../typography.ts';
 import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
 import { NODE_STATES } from '../cluster/node-state.ts';
 import { countTolerated } from '../cluster/node-loss.ts';
+import { isHaltExpected } from '../cluster/running-changes.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
@@ -38,6 +39,9 @@ const isHostUp = ({ status: { state } }: NodeFacts): boolean => state === 'stopp
 
 export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
   const { hasFiles, nodes, reporter } = cluster;
+  // The agent of a single node does not report while it is replaced.
+  if (!reporter.isLive && nodes.length > 0 && nodes.every(({ isChanging, isOn }) => isChanging && isOn))
+    return { level: 'notice', label: 'Changing', survives: 0, headline: 'A change is in progress.' };
   if (!reporter.isLive)
     return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
   const absent = nodes.filter(({ isOff, state }) => state === 'absent' && isOff !== true);
@@ -48,11 +52,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const withOut = (word: string): string =>
     out.length === 0 ? word : `${word}. ${counted(out.length, 'node')} ${areOut}`;
   const why = whyHalted(cluster);
-  // A new cluster has no quorum until its engine runs, and neither has a single node until the second one has joined.
-  const impaired = nodes.filter(
-    ({ fault, state, storeFault }) => state === 'absent' || fault === 'files' || storeFault !== undefined,
-  );
-  if (why !== null && nodes.some(({ isChanging }) => isChanging) && impaired.every(({ isChanging }) => isChanging)) {
+  if (why !== null && isHaltExpected(cluster)) {
     const pause = hasFiles ? '/etc/pve is read-only' : 'services that need quorum are paused';
     return {
       level: 'notice',
@@ -88,7 +88,8 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
       headline: `Degraded. ${cut.words}.`,
     };
   }
-  const stores = listStoreFaults(nodes);
+  // The change starts the services of its nodes itself.
+  const stores = listStoreFaults(nodes.filter(({ isChanging }) => isChanging !== true));
   const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
   const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
   const { expectedVotes, totalVotes } = cluster.quorum;
@@ -157,7 +158,7 @@ function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lo
 /** The most important fault of a ring in which no node has failed; null when it has none. */
 function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesMessages: boolean): string | null {
   const { detours, linksDown, nodes, witnessAway } = cluster;
-  const changing = absent.filter(({ isChanging }) => isChanging).length;
+  const changing = nodes.filter((node) => node.isChanging && (absent.includes(node) || node.fault === 'files')).length;
   const faulty = (part: NodeFacts['fault']): number => nodes.filter(({ fault }) => fault === part).length;
   const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const [detour] = detours;

@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
+import { isHaltExpected } from '../cluster/running-changes.ts';
 import { linkSubject, LINK_FAULTS } from '../faults/links.ts';
 import { listToolPaths, describeUnnamedNodes, describeDisconnections } from '../faults/partial-capture.ts';
 import { NODE_ABSENT, probeNodes, showVotes } from './absent-nodes.ts';
@@ -93,8 +94,12 @@ function listMaybeOff({ cluster: { nodes, quorum } }: Facts): string[] {
 }
 
 function adviseOnQuorum(facts: Facts): Remedy {
-  const { hasFiles, nodes } = facts.cluster;
+  const { hasFiles, nodes, quorum } = facts.cluster;
   const off = listMaybeOff(facts);
+  if (quorum.totalVotes >= quorum.expectedVotes && nodes.every(({ state }) => state !== 'absent'))
+    return {
+      text: 'No node and no vote is missing. If this lasts for more than a few seconds, check the logs of the nodes.',
+    };
   if (nodes.some(({ status }) => status.state === 'cut-off'))
     return {
       text: 'Restore the connection between the nodes.',
@@ -111,9 +116,11 @@ function adviseOnQuorum(facts: Facts): Remedy {
   };
 }
 
-function checkVotes(facts: Facts): Finding[] {
+function checkVotes(facts: Facts): ReturnType<Probe> {
   const { cluster } = facts;
   if (cluster.quorum.quorate || cluster.writeFault !== undefined || isQuorumUnknown(facts)) return [];
+  if (isHaltExpected(cluster))
+    return answerFor('quorum', 'unknown', namesOf(cluster.nodes), 'A change is in progress.');
   const details = { evidence: showVotes(cluster), remedy: adviseOnQuorum(facts) };
   return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details })];
 }

@@ -31,7 +31,7 @@ import {
 import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { decidePorts } from './port-state.ts';
-import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
+import { ALL_EFFECTS, listReportedChanges, withoutOwnRestart } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
 import { listRunningOutside } from './workloads.ts';
@@ -89,7 +89,10 @@ export function assessCluster<Host extends ObservedHost>(
   const unmarked = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
   const nodes = withOffMarks(unmarked, scene, observed.offMarks ?? []);
   // A node that was removed, and is off, says what it said last.
-  const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
+  const listed = nodes.flatMap((node) => {
+    const own = node.host && hostFacts(node.host, node.nodeId);
+    return own === undefined ? [] : { ...own, findings: withoutOwnRestart(own.findings, node, shownBefore) };
+  });
   const contest = findContest(partitions, nodes);
   const runningOutside = listRunningOutside({ nodes, partitions });
   const facts: Facts = {
@@ -222,7 +225,7 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     inStandby,
     ...(member.offMark?.isOff === true && { isOff: true }),
     ...(entry?.isChanging === true && { isChanging: true }),
-    ...(state === 'absent' &&
+    ...((state === 'absent' || !primary.isLive) &&
       entry !== undefined &&
       (host?.isLive === true || entry.contact === 'connected') && { isOn: true }),
     ...((part === 'files' || part === 'machine') && { fault: part }),

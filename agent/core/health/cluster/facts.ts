@@ -29,7 +29,7 @@ export interface NodeFacts {
   readonly isOff?: boolean;
   /** The app is changing it, so it may be absent on purpose. */
   readonly isChanging?: boolean;
-  /** It is absent, and the app reaches it over SSH. */
+  /** It is absent or no node reports, and the app reaches it over SSH. */
   readonly isOn?: boolean;
   /** Its /etc/pve does not work, or its name, an address or a disk is wrong. */
   readonly fault?: 'files' | 'machine';

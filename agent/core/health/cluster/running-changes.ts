@@ -3,10 +3,11 @@
  * Each explains the faults that its effects can cause, on the nodes that it touches. Pure.
  */
 import type { Finding } from '../finding.ts';
+import type { NodeFinding } from '../node/fault.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import type { TrialState } from '../observation/trial-state.ts';
-import type { ChangeEffect, Facts, RunningChange } from './facts.ts';
+import type { ChangeEffect, ClusterFacts, Facts, RunningChange } from './facts.ts';
 import type { AssessedNode } from './nodes.ts';
 
 export const ALL_EFFECTS: readonly ChangeEffect[] = ['files', 'membership', 'ha', 'restart'];
@@ -75,6 +76,25 @@ function ofProxmoxHa({ atMs, clock, proxmoxHa, trial }: Observation, name: strin
   if (ha.isArmPending && silentS <= MANAGER_START_S) return [{ title, effects: ['ha'], nodes: null }];
   const isOverdue = trial.state === 'known' && trial.value.outcome !== '' && atMs - trial.sinceMs > ARM_MS;
   return ha.hasTimer && !isOverdue ? [{ title, effects: ['ha'], nodes: [name] }] : [];
+}
+
+/** A new cluster has no quorum until its engine runs, and /etc/pve is read-only while a node that has restarted is synchronized. */
+export function isHaltExpected({ nodes }: Pick<ClusterFacts, 'nodes'>): boolean {
+  const impaired = nodes.filter(
+    ({ fault, state, storeFault }) => state === 'absent' || fault === 'files' || storeFault !== undefined,
+  );
+  return nodes.some(({ isChanging }) => isChanging) && impaired.every(({ isChanging }) => isChanging);
+}
+
+/** The app stops and starts the services of a node that it changes. One that was shown as stopped before stays a fault. */
+export function withoutOwnRestart(
+  findings: readonly NodeFinding[],
+  { entry, name }: AssessedNode,
+  shownBefore: Facts['shownBefore'],
+): readonly NodeFinding[] {
+  const isRestart = ({ id }: Pick<Finding, 'id'>): boolean => id === 'stopped' || id === 'starting';
+  const wasShown = shownBefore.some((found) => isRestart(found) && found.nodes.includes(name));
+  return entry?.isChanging === true && !wasShown ? findings.filter((found) => !isRestart(found)) : findings;
 }
 
 /** `during`: the effects of a change that can cause this finding. */

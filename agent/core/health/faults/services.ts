@@ -262,6 +262,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
   {
     ...OUTAGE,
     id: 'store-failed',
+    during: ['host'],
     check: 'configuration',
     needs: ['agent'],
     explanation: 'A node is online, but cannot store changes to /etc/pve.',

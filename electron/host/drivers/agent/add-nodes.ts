@@ -9,6 +9,7 @@ import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { checkNetworkBeforeJoin } from '../../network/before-changes.ts';
 import type { DriverContext } from '../driver.ts';
+import { awaitService, isInService, readReport } from './await-service.ts';
 import { agentOf } from './install-agent.ts';
 import { joinHosts, membersChecks, newcomersChecks, requestOf } from './join.ts';
 import { memberOf } from './members.ts';
@@ -108,14 +109,14 @@ export function join(
           return { agent, hostId: host.id, request: await buildRequest(host, chosen) };
         }),
       );
-      const joining = new Set(newcomers.map(({ agent }) => agent));
-      const others = fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
-      await joinHosts({
+      const all = [...new Set([...fleet.reachableMembers(clusterId), ...hosts])];
+      const serving = all.filter((host) => hosts.includes(host) || (host.report !== null && isInService(host.report)));
+      const caveat = await joinHosts({
         member,
         newcomers,
         operation: running.id,
         signal: running.signal,
-        others: others.filter((agent) => agent !== member && !joining.has(agent)),
+        onlookers: all.map((host) => ({ name: host.entry.name, report: () => readReport(host) })),
         checkNetwork: (places) =>
           checkNetworkBeforeJoin(fleet, clusterId, newcomersAt(hostIds, places), running.signal),
         onStep: (step) => {
@@ -123,6 +124,8 @@ export function join(
           running.step(about === undefined ? step : { hostId: about.hostId, ...step });
         },
       });
+      if (caveat !== null) running.addToResult(caveat);
+      else await awaitService(serving, running.signal);
     },
   );
 }

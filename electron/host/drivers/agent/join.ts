@@ -19,8 +19,8 @@ interface JoinOptions {
   /** A reachable member of the quorate cluster. */
   readonly member: AgentClient;
   readonly newcomers: readonly Newcomer[];
-  /** The other reachable members. At the end all of them must see the new nodes. */
-  readonly others: readonly AgentClient[];
+  /** The reachable members and the new nodes. At the end all of them must see the new nodes. */
+  readonly onlookers: readonly { readonly name: string; report(): Promise<NodeReport> }[];
   /** Tests the network between the new nodes, with these addresses, and the members. */
   readonly checkNetwork?: (places: readonly NewPlace[]) => Promise<Check[]>;
   /** Identifies the operation on the agents, which report their own steps through AgentEvents.step. */
@@ -58,16 +58,16 @@ export const requestOf = (name: string, offered: AddNodeRequest['offered']): Add
   author: author(),
 });
 
-/** Rejects with a sentence when the join fails or is cancelled (agent/core/changes/join/lead-join.ts). */
-export async function joinHosts(options: JoinOptions): Promise<void> {
-  const { member, newcomers, operation, others, onStep, signal } = options;
+/** Resolves and rejects as `leadJoin` does (agent/core/changes/join/lead-join.ts). */
+export async function joinHosts(options: JoinOptions): Promise<string | null> {
+  const { member, newcomers, operation, onlookers, onStep, signal } = options;
   const agents = [member, ...newcomers.map(({ agent }) => agent)];
   const cancel = (): void => {
     for (const agent of agents) void agent.cancel(operation).catch(() => undefined);
   };
   signal.addEventListener('abort', cancel);
   try {
-    await leadJoin({
+    return await leadJoin({
       member: {
         name: member.greeting.hostname,
         addNode: (first, more) =>
@@ -80,10 +80,7 @@ export async function joinHosts(options: JoinOptions): Promise<void> {
         join: (ticket) => agent.joinCluster(operation, ticket, author()),
       })),
       check: () => findings(options),
-      onlookers: [...agents, ...others].map((agent) => ({
-        name: agent.greeting.hostname,
-        voters: () => votersSeenBy(agent),
-      })),
+      onlookers: onlookers.map(({ name, report }) => ({ name, voters: () => report().then(listVoters, () => null) })),
       clock,
       signal,
       onStep: (where, step) => onStep({ ...step, where }),
@@ -93,16 +90,8 @@ export async function joinHosts(options: JoinOptions): Promise<void> {
   }
 }
 
-const votersSeenBy = async (agent: AgentClient): Promise<number[] | null> => {
-  try {
-    const { engine } = await agent.watch();
-    return (engine?.members ?? []).flatMap(({ nodeId, state, votes }) =>
-      state === 'member' && votes > 0 ? [nodeId] : [],
-    );
-  } catch {
-    return null;
-  }
-};
+const listVoters = ({ engine }: NodeReport): number[] =>
+  (engine?.members ?? []).flatMap(({ nodeId, state, votes }) => (state === 'member' && votes > 0 ? [nodeId] : []));
 
 async function findings({ checkNetwork, member, newcomers, signal }: JoinOptions): Promise<Findings> {
   const hasFiles = ({ fileSystem, services }: NodeReport): boolean =>

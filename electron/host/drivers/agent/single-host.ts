@@ -5,6 +5,7 @@ import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected } from '../../fleet/remote-host.ts';
 import type { DriverContext } from '../driver.ts';
+import { awaitService, isInService } from './await-service.ts';
 import { agentOf, installStep } from './install-agent.ts';
 import { agentOn, cancellable } from './members.ts';
 
@@ -27,7 +28,13 @@ export function installAgent(context: DriverContext, hostId: string): string {
       hostIds: [hostId],
       again: () => installAgent(context, hostId),
     },
-    (running) => installStep(running, host),
+    async (running) => {
+      const clusterId = context.fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
+      const members = clusterId === null ? [] : context.fleet.reachableMembers(clusterId);
+      const serving = members.filter(({ report }) => report !== null && isInService(report));
+      await installStep(running, host);
+      await awaitService(serving, running.signal);
+    },
   );
 }
 
@@ -83,6 +90,7 @@ export function createCluster(context: DriverContext, hostId: string, request: C
     async (running) => {
       const agent = await agentOf(running, host);
       await cancellable(running, [agent], () => agent.createCluster(running.id, request, author()));
+      await awaitService([host], running.signal);
     },
   );
 }

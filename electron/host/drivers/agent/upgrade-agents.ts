@@ -5,8 +5,8 @@ import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
+import { readReport } from './await-service.ts';
 import { installStep } from './install-agent.ts';
-import { agentUnreachable } from './members.ts';
 import { upgradeInTurn, type UpgradedNode } from './upgrade-in-turn.ts';
 
 export function upgradeAgents(context: DriverContext, clusterId: string): string {
@@ -53,10 +53,7 @@ const nodeOn = (running: Running, host: RemoteHost): UpgradedNode => ({
     if (host.ssh === null) throw new Error(notConnected(host.entry.name));
     return (await detectAgent(host.ssh)).version;
   },
-  report: async () => {
-    if (host.client === null) throw new Error(agentUnreachable(host.entry.name));
-    return host.client.watch();
-  },
+  report: () => readReport(host),
   dependents: async () => (host.client?.can('dependents') === true ? host.client.dependents('upgrade') : null),
   install: () => installStep(running, host),
   returnTo: (version) => host.returnToAgent(version),
