@@ -14,7 +14,6 @@ import type { HealthGuard, HostStep } from '../../adopted/membership/procedure.t
 import { compareTolerance } from '../../adopted/membership/tolerance.ts';
 import { describeNewNodes, labelChecks, type NewNode, type NewNodes } from '../../adopted/new-node.ts';
 import { checkWatchdogs } from '../../adopted/self-fencing.ts';
-import { absentOf } from '../../adopted/survey.ts';
 import { checkCib } from './cib-check.ts';
 import { clearHostSteps, copyPacemakerKeyStep, setBootStep } from './host-steps.ts';
 import { askStack, findBootUnits, type PacemakerTool } from './member-facts.ts';
