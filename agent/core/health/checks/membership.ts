@@ -6,7 +6,7 @@ import { toSentence, withoutFullStop } from '../../typography.ts';
 import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
 import { NODE_STATES } from '../cluster/node-state.ts';
 import { countTolerated } from '../cluster/node-loss.ts';
-import { isHaltExpected } from '../cluster/running-changes.ts';
+import { isHaltExpected, isSilenceExpected } from '../cluster/running-changes.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
@@ -39,8 +39,7 @@ const isHostUp = ({ status: { state } }: NodeFacts): boolean => state === 'stopp
 
 export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
   const { hasFiles, nodes, reporter } = cluster;
-  // The agent of a single node does not report while it is replaced.
-  if (!reporter.isLive && nodes.length > 0 && nodes.every(({ isChanging, isOn }) => isChanging && isOn))
+  if (!reporter.isLive && isSilenceExpected(cluster))
     return { level: 'notice', label: 'Changing', survives: 0, headline: 'A change is in progress.' };
   if (!reporter.isLive)
     return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };

@@ -86,6 +86,10 @@ export function isHaltExpected({ nodes }: Pick<ClusterFacts, 'nodes'>): boolean 
   return nodes.some(({ isChanging }) => isChanging) && impaired.every(({ isChanging }) => isChanging);
 }
 
+/** The only node of a cluster does not report while its agent is replaced. SSH still works then. */
+export const isSilenceExpected = ({ nodes }: Pick<ClusterFacts, 'nodes'>): boolean =>
+  nodes.length > 0 && nodes.every(({ isChanging, isOn }) => isChanging && isOn);
+
 /** The app stops and starts the services of a node that it changes. One that was shown as stopped before stays a fault. */
 export function withoutOwnRestart(
   findings: readonly NodeFinding[],

@@ -1,4 +1,5 @@
 /** A cluster is healthy only with evidence. These entries say what is not known. */
+import { isSilenceExpected } from '../cluster/running-changes.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -96,7 +97,8 @@ export const NO_CONTACT: Fault = {
   explanation: 'No node responds to the app. The cluster may still be running.',
   fixSummary:
     'Check that the nodes are powered on, that their SSH server is running, and that this computer can reach their network. The app reconnects by itself.',
-  find: (_hosts, facts) => (facts.cluster.reporter.isLive ? [] : describeLostContact(facts)),
+  find: (_hosts, facts) =>
+    facts.cluster.reporter.isLive || isSilenceExpected(facts.cluster) ? [] : describeLostContact(facts),
 };
 
 const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice' } as const;

@@ -34,7 +34,7 @@ function rate({ answer, id, results }: Check, problems: readonly Problem[], clus
   const { capabilities, facts, health } = cluster;
   const faults = problems.filter(({ tone }) => tone !== 'quiet');
   const notes = problems.length === 0 ? '' : counted(problems.length, 'note');
-  if (health.level === 'unreachable') return ['unknown', 'Unknown'] as const;
+  if (!facts.reporter.isLive) return ['unknown', 'Unknown'] as const;
   if (faults.some(({ tone }) => tone === 'bad')) return ['error', 'Failed'] as const;
   if (answer === 'no' || faults.some(({ isFailure }) => isFailure)) return ['warning', 'Impaired'] as const;
   if (faults.some(({ finding }) => finding.impact === 'off')) return ['warning', 'Off'] as const;
@@ -85,7 +85,7 @@ function explainUnknown({ results }: Check, cluster: ShownCluster): string | nul
   const out = cluster.facts.nodes.flatMap(({ name, state }) =>
     state === 'absent' && subjects.includes(name) ? name : [],
   );
-  if (cluster.health.level === 'unreachable') return null;
+  if (!cluster.facts.reporter.isLive) return null;
   if (out.length > 0) return `Cannot be checked without ${listNames(out)}.`;
   if (subjects.length > 0) return `Not verified for ${listNames(subjects)}.`;
   return cluster.health.level === 'read-only' ? 'Cannot be checked without quorum.' : (unknown[0]?.message ?? null);
@@ -93,7 +93,7 @@ function explainUnknown({ results }: Check, cluster: ShownCluster): string | nul
 
 /** `open`: the check whose problems are shown in full. A problem that fails several checks is told only once. */
 export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], open: CheckId | null): CheckRow[] {
-  const isUnreachable = cluster.health.level === 'unreachable';
+  const isUnreachable = !cluster.facts.reporter.isLive;
   const unseen = listUnseenGuests(cluster);
   const rows = cluster.health.checks.map((check): CheckRow => {
     const { id } = check;
