@@ -8,6 +8,7 @@ import { isExampleConf } from '../node/conf-write.ts';
 import { localAddresses } from '../node/network.ts';
 import type { Node } from '../node/node.ts';
 import { quoteAll } from '../core/shell-word.ts';
+import { capitalize } from '../core/typography.ts';
 import { endpointFacts } from './alone.ts';
 
 /** The machine has the files of a cluster, and is none of its nodes. So is a server that was copied from a member's disk. */
@@ -20,7 +21,7 @@ export function notListed({ files, hostname, paths }: Pick<Node, 'files' | 'host
   const step =
     'if it is one of the nodes, restore its name or its address. If it was cloned from a node, ' +
     '"pvecm leave" makes it a standalone host, which can join with "pvecm add"';
-  return { ...fault('engine', 'not-listed', cause, step), summary: `${cause}. I${step.slice(1)}` };
+  return { ...fault('engine', 'not-listed', cause, step), summary: `${cause}. ${capitalize(step)}` };
 }
 
 export const LEAVE_ALONE =

@@ -1,17 +1,17 @@
 <script setup lang="ts">
 import { computed } from 'vue';
+import { describeRejection } from '../../agent/core/health/faults/rejected-conf.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
-import { rejectedConfWords } from '../words/health-words.ts';
 
 /** The slot holds the actions. */
 const { conf } = defineProps<{ conf: NonNullable<ClusterView['rejectedConf']> }>();
-const words = computed(() => rejectedConfWords(conf));
+const words = computed(() => describeRejection(conf));
 </script>
 
 <template>
   <Banner tone="bad" data-testid="conf-in-the-way">
-    {{ words.headline }} {{ words.why }}
+    {{ words.message }} {{ words.detail }}
     <template #action><slot /></template>
   </Banner>
 </template>

@@ -40,18 +40,6 @@ function downWords(members: readonly ClusterMember[]): string {
 /** `pve1, pve2 and 3 more`. */
 export const nameList = (members: readonly ClusterMember[]): string => listNames(members.map(({ name }) => name));
 
-/** Nodes keep an older corosync.conf, because the newest one cannot work. */
-export function rejectedConfWords({ nodes, version, runs, reason, line }: NonNullable<ClusterView['rejectedConf']>): {
-  readonly headline: string;
-  readonly why: string;
-} {
-  const where = line === null ? '' : `, line ${line}`;
-  return {
-    headline: `Version ${version ?? '?'} of corosync.conf cannot be used: ${reason}${where}.`,
-    why: `${listNames(nodes)} ${nodes.length === 1 ? 'is running' : 'are running'} version ${runs ?? '?'}.`,
-  };
-}
-
 export const sentence = (clause: string): string =>
   `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${/[.!?]$/.test(clause) ? '' : '.'}`;
 

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Proof, Unprovoked } from './proof.ts';
 
+export const listProofs = async (): Promise<Proof<never>[]> => (await loadExports('proofs')).filter(isProof);
+
 async function loadExports(folder: string): Promise<unknown[]> {
   const files = globSync(join(import.meta.dirname, folder, '*.ts')).sort();
   const modules = await Promise.all(

@@ -72,7 +72,17 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
   const found: Diagnostic[] = [];
   const add =
     (severity: Diagnostic['severity']) =>
-    ({ rule, at, message, why, fix = null, fallbacks, rejectedBy, timeBomb = TIME_BOMBS.has(rule) }: Mistake): void => {
+    ({
+      rule,
+      at,
+      message,
+      why,
+      fix = null,
+      fallbacks,
+      folder,
+      rejectedBy,
+      timeBomb = TIME_BOMBS.has(rule),
+    }: Mistake): void => {
       const finding: Diagnostic = {
         rule,
         severity,
@@ -85,6 +95,7 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
         fix,
         timeBomb: timeBomb && severity === 'error',
         ...(rejectedBy !== undefined && { rejectedBy }),
+        ...(folder !== undefined && { folder }),
       };
       if (fallbacks !== undefined) fallbacksOf.set(finding, fallbacks);
       found.push(finding);

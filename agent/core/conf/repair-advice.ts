@@ -7,13 +7,6 @@ export const SEE_HEALTH = 'The Health panel says how offline nodes can return.';
 export const SEE_STATUS = 'Before an offline node returns, run "pvecm status": it warns if that is unsafe.';
 export const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
-/** Separates the manual procedure from the rest of a remedy. The advice to use the repair is left out, because the page has its button. */
-export function splitManualSteps(remedy: string): { readonly advice: string; readonly manualSteps: string | null } {
-  const [advice = '', steps] = remedy.split(`${USE_REPAIR} By hand: `);
-  if (steps === undefined) return { advice, manualSteps: null };
-  return { advice: advice.trim(), manualSteps: steps.charAt(0).toUpperCase() + steps.slice(1) };
-}
-
 /** pmxcfs installs the file in /etc/pve at its own start, unless the local one has a higher config_version. */
 export const REPLACE_CONF_ON_PROXMOX =
   'install one corrected file with a higher config_version as /etc/corosync/corosync.conf on every node, and run "systemctl restart corosync" on all of them. When quorum is back, copy that file to /etc/pve/corosync.conf on one node. Otherwise pmxcfs can restore the old file at the next boot.';

@@ -67,6 +67,22 @@ export function findingsIn({ engine, fileSystem, findings, services, trouble }: 
   return [{ ...fault('files', 'silent', 'pmxcfs is running but not responding'), silentProgram: 'pmxcfs' }];
 }
 
+/** The damage for which pmxcfs has exited, as a clause. The event log, which every release writes, has only the sentence. */
+export const damageIn = (logged: string): string | undefined =>
+  /^(\S+ is damaged \(.*\))\. Run "pmxcfs check"/s.exec(logged)?.[1]?.replaceAll('\n', ' ');
+
+/**
+ * Reads why a service has ended. The supervisor may be of any release, and that of 0.1.0 says "ended".
+ * `predicate` continues a sentence whose subject is the program. `hasOnlyCode`: systemd knows no more than the exit code.
+ */
+export function serviceEndIn(reason: string): { readonly hasOnlyCode: boolean; readonly predicate?: string } {
+  const beginsWithVerb = /^(exited|was killed|ended|was ended|could not be started)\b/.test(reason);
+  return {
+    hasOnlyCode: reason.includes('exit-code'),
+    ...(beginsWithVerb && { predicate: reason.replace(/: pmxcfs: (error: )?/, ': ') }),
+  };
+}
+
 /** The last part of the step that an older node publishes may be a restart of pmxcfs. */
 function readStoreProblem<Problem extends StoreProblem>(problem: Problem): Problem {
   const [, first, command] =

@@ -2,10 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
 import type { Answer } from '../../../agent/core/tool-output/sections.ts';
+import type { ClusterState } from '../../../electron/host/api.ts';
 import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
 import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { listBrokenViews } from '../../broken-states/recorded-views.ts';
+import { report } from '../app/node-reports.ts';
 import { facts, NAMES, pacemaker, partition, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
 import { haFiles, see } from './proxmox-scenes.ts';
 
@@ -109,5 +113,66 @@ describe('/etc/pve', () => {
     const hosts = [inPartition(pve, [1, 2], 1), inPartition(pve, [1, 2], 2), hung];
     assert.match(refusal(hosts), /hangs on db3/);
     assert.equal(refusal(hosts, { leaving: [3] }), 'allowed');
+  });
+});
+
+describe('the wording of a finding', () => {
+  const SENTENCES = new Set([
+    'byHand',
+    'cause',
+    'detail',
+    'doNot',
+    'lead',
+    'message',
+    'reason',
+    'summary',
+    'text',
+    'why',
+  ]);
+  const reword = (view: ClusterState, sentence: string): ClusterState =>
+    JSON.parse(JSON.stringify(view), (key, value: unknown) =>
+      SENTENCES.has(key) && typeof value === 'string' ? sentence : value,
+    ) as ClusterState;
+
+  /** The decisions at every stage, and for the removal of each node. */
+  const decide = (view: ClusterState): boolean[] =>
+    (['plan', 'start', 'keep'] as const).flatMap((stage) =>
+      [[], ...view.members.map(({ nodeId }) => [nodeId])].map(
+        (leaving) => whyRefused(view, new Map(), stage, leaving) !== null,
+      ),
+    );
+
+  /** The bundled engine of pve1 is down, because this program does not respond. */
+  function withSilent(silentProgram: 'pmxcfs' | 'Corosync'): ClusterState {
+    const findings = [{ ...fault('engine', 'silent', `${silentProgram} is not responding`), silentProgram }];
+    const reports = [1, 2, 3].map((local) => {
+      const own =
+        local === 1
+          ? { ...report({ local, state: { kind: 'down', reason: '' } }), findings }
+          : report({ local, ring: [2, 3] });
+      return { hostId: `h${local}`, reachable: true, report: own, reportedMs: 0, heardMs: 0 };
+    });
+    return clusterView('demo', 'demo', reports, [], null, 0) ?? assert.fail();
+  }
+
+  test('decides nothing', () => {
+    const views = [
+      ...listBrokenViews('pcs'),
+      ...listBrokenViews('proxmox'),
+      withSilent('pmxcfs'),
+      withSilent('Corosync'),
+    ];
+    assert.ok(views.filter((view) => decide(view).includes(true)).length >= 5);
+    for (const view of views)
+      for (const sentence of ['All is well.', '/etc/pve hangs, and pmxcfs is not responding.'])
+        assert.deepEqual(decide(reword(view, sentence)), decide(view));
+  });
+
+  test('is not what tells a frozen pmxcfs from a frozen Corosync', () => {
+    assert.match(
+      whyRefused(reword(withSilent('pmxcfs'), 'Corosync is away.'), new Map(), 'start') ?? '',
+      /hangs on pve1/,
+    );
+    assert.equal(whyRefused(reword(withSilent('Corosync'), 'pmxcfs is away.'), new Map(), 'start'), null);
   });
 });

@@ -5,8 +5,11 @@ import { findingOfCheck } from '../../../agent/core/health/precheck.ts';
 import { findingText } from '../../../agent/core/health/finding.ts';
 import { fault } from '../../../agent/core/health/node/fault.ts';
 import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
-import type { ClusterView } from '../../../electron/host/api.ts';
+import type { ClusterView, ConnectionState } from '../../../electron/host/api.ts';
+import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
+import { report } from '../app/node-reports.ts';
 
 const view = (more: Partial<InventedCluster>): ClusterView =>
   inventedSnapshot([{ name: 'prod', nodes: 3, ...more }]).clusters[0] ?? assert.fail();
@@ -44,6 +47,35 @@ test('the findings of a node arrive from an agent of any release', () => {
   assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Free up disk space.']);
   assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: free up disk space.']);
   assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve is not working on pve1. It was killed by signal 9.']);
+});
+
+test('a rejected corosync.conf is one finding, which does not block the change that corrects it', () => {
+  const rejectedConf = { version: 15, runs: 14, reason: 'nosuchhost does not resolve', line: 7, sinceMs: 0 };
+  const cluster = view({ report: { rejectedConf } });
+  assert.deepEqual(
+    cluster.findings.map(({ fault: id, message }) => [id, message]),
+    [
+      [
+        'conf-rejected',
+        'Version 15 of corosync.conf cannot be used: nosuchhost does not resolve, line 7. pve1, pve2 and pve3 are running version 14.',
+      ],
+    ],
+  );
+  assert.deepEqual(cluster.rejectedConf, { ...rejectedConf, nodes: ['pve1', 'pve2', 'pve3'] });
+  assert.equal(whyRefused(cluster, new Map(), 'start'), null);
+});
+
+test('when no node responds, that is the only finding, and it says how the connections fail', () => {
+  const stale = { ...report({ local: 1 }), localConfigVersion: 9 };
+  const findWith = (connection: ConnectionState): string[][] => {
+    const reports = [{ hostId: 'h1', reachable: false, report: stale, reportedMs: 0, heardMs: 0 }];
+    const cluster = clusterView('demo', 'demo', reports, [{ id: 'h1', address: '10.0.0.1', connection }], null, 0);
+    return cluster?.findings.map(({ id, lead }) => [id, lead]) ?? [];
+  };
+  const lost = { kind: 'unreachable', reason: '', sinceMs: 0, retryAtMs: 0 } as const;
+  assert.deepEqual(findWith(lost), [['no-contact', 'SSH is not responding on any node.']]);
+  assert.deepEqual(findWith({ ...lost, refused: true }), [['no-contact', 'The nodes refuse SSH connections.']]);
+  assert.deepEqual(findWith({ kind: 'connecting' }), [['no-contact', 'The app is not connected to any node.']]);
 });
 
 test('the states of a check are on the one scale', () => {

@@ -229,6 +229,7 @@ function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<strin
       at: valueRange(entry),
       message: `${entry.name} ${entry.value} needs the directory ${path}, which does not exist.`,
       why: 'Corosync does not start.',
+      folder: path,
     });
   }
 }

@@ -52,6 +52,8 @@ export interface Diagnostic extends Range {
   readonly rejectedBy?: OtherReader;
   /** Set for an error that lies in the change, and not in the file: an apply refuses it. */
   readonly isRefusal?: true;
+  /** The directory that is missing. */
+  readonly folder?: string;
 }
 
 export interface Mistake {
@@ -64,6 +66,7 @@ export interface Mistake {
   readonly fallbacks?: readonly Fix[];
   readonly timeBomb?: boolean;
   readonly rejectedBy?: OtherReader;
+  readonly folder?: string | undefined;
 }
 
 export interface Report {

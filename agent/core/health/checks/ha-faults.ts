@@ -59,7 +59,7 @@ export const HA_STOPPED: Fault = {
   during: ['ha', 'restart'],
   explanation: 'A node is a cluster member, but its HA service is not responding.',
   fixSummary:
-    'Find out from `journalctl -b -u pacemaker` why the service stopped, and start it with `systemctl start pacemaker`.',
+    'Find out from `journalctl -b -u pacemaker` why the service stopped. *Repair…* starts it with `systemctl start pacemaker`.',
 };
 
 export const HA_PAUSED: Fault = {

@@ -22,7 +22,7 @@ const NO_QUORUM: Fault = {
   impact: 'service',
   explanation: 'Too few nodes reach each other. /etc/pve is read-only, and HA does not start anything.',
   fixSummary:
-    'Bring the other nodes back. Force quorum only if you are sure that they are powered off. Follow [Recover from lost quorum](guides/lost-quorum.md).',
+    'Bring the other nodes back. *Repair…* can force quorum, but do that only if you are sure that they are powered off. Follow [Recover from lost quorum](guides/lost-quorum.md).',
   fix: 'repair',
 };
 

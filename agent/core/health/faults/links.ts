@@ -213,7 +213,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     severity: 'error',
     explanation: 'Corosync 1 or 2 has marked one of its redundant rings as faulty.',
     fixSummary:
-      'Check the cable and the switch of that network. Then enable the ring again with `corosync-cfgtool -r`.',
+      'Check the cable and the switch of that network. *Repair…* then enables the ring again with `corosync-cfgtool -r`.',
     find: (hosts) =>
       hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.ringFaults) ?? []).map(({ link, fault }) => ({

@@ -166,7 +166,7 @@ const ENTRIES = {
     ...OFF,
     explanation: 'Pacemaker does not manage a resource, and so does not recover it.',
     fixSummary:
-      'When the maintenance is finished, click *Repair…* on the finding. It removes the meta attribute `is-managed` or `maintenance`.',
+      'When the maintenance is finished, click *Repair…* on the finding. It removes the meta attribute `is-managed` or `maintenance`. If a rule sets the attribute, remove that rule by hand.',
   },
   'fencing-disabled': {
     ...NO_FENCING,

@@ -49,7 +49,8 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     during: 'never',
     explains: ['node-absent'],
     explanation: 'Two partitions each have quorum, so both may start the same workloads and change the same files.',
-    fixSummary: 'Follow [Recover from split brain](guides/split-brain.md).',
+    fixSummary:
+      '*Repair…* lets you choose the side to keep, and stops the other one. Follow [Recover from split brain](guides/split-brain.md).',
     find(_hosts, facts) {
       const quorate = facts.partitions.filter((partition) => partition.quorate);
       if (quorate.length < 2) return [];

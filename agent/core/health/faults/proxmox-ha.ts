@@ -89,7 +89,7 @@ export const NO_RECOVERY: Fault = {
   explanation:
     'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
   fixSummary:
-    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or start the HA services on the other nodes.',
+    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or let *Repair…* start the HA services on the other nodes.',
 };
 
 export const NO_NODE_LEFT: Fault = {

@@ -98,5 +98,5 @@ export interface MachineFacts {
   /** Root's authorized_keys lacks keys of the cluster, which were copied there before. */
   readonly hasLostLogins?: boolean;
   /** The result of checking its corosync.conf against the machine. */
-  readonly confDiagnostics: readonly Pick<Diagnostic, 'message' | 'rule'>[];
+  readonly confDiagnostics: readonly Pick<Diagnostic, 'folder' | 'message' | 'rule'>[];
 }

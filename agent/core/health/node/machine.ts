@@ -3,6 +3,7 @@
  * of the cluster checks these first, but cloud-init, DHCP or a full disk ask nobody. The node may be in the ring all the same.
  */
 import { quote } from '../../shell-word.ts';
+import { toClause } from '../../typography.ts';
 import { applyRules, type Rule } from '../finding.ts';
 import type { MachineFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
@@ -50,10 +51,9 @@ const STEPS = {
 const hasStep = (rule: string): rule is keyof typeof STEPS => Object.hasOwn(STEPS, rule);
 
 const unfitForConf: MachineRule = ({ confDiagnostics }) =>
-  confDiagnostics.flatMap(({ message, rule }) => {
+  confDiagnostics.flatMap(({ folder, message, rule }) => {
     if (!hasStep(rule)) return [];
-    const cause = `in corosync.conf, ${message.replace(/\.$/, '').replace(/^No /, 'no ')}`;
-    const [, folder] = rule === 'folder-missing' ? (/ needs the directory (\/.*), which /.exec(message) ?? []) : [];
+    const cause = `in corosync.conf, ${toClause(message)}`;
     const steps = [{ title: `Create ${folder}`, command: `mkdir -p ${quote(folder ?? '')}` }];
     const details = folder === undefined ? {} : { localFix: { text: 'Corosync does not start without it.', steps } };
     return fault('machine', rule, cause, STEPS[rule], details);

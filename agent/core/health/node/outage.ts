@@ -1,4 +1,5 @@
 /** Finds the one reason why a node does not take part in its cluster. The command line, the app and the log show the same one. */
+import { damageIn, serviceEndIn } from '../older-findings.ts';
 import { ACTIVATING, type ProcessFacts, type ProgramFacts, type ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 import { storeFinding } from './store-fault.ts';
@@ -84,10 +85,10 @@ function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
 
 /** pmxcfs exits at each start, so the state of its service changes all the time and tells nothing. */
 function damagedDatabase(part: Part, { command }: ProgramFacts, { lastError }: Questions): NodeFinding | null {
-  const [, cause] = /^(\S+ is damaged \(.*\))\. Run "pmxcfs check"/s.exec(lastError() ?? '') ?? [];
+  const cause = damageIn(lastError() ?? '');
   if (cause === undefined) return null;
   const step = `to resynchronize from the other nodes, run "${command('stop', 'pmxcfs')}", "pmxcfs restore --from-cluster" and "${command('start', 'pmxcfs')}"`;
-  return fault(part, 'database-damaged', `${PMXCFS} does not start, because ${cause.replaceAll('\n', ' ')}`, step);
+  return fault(part, 'database-damaged', `${PMXCFS} does not start, because ${cause}`, step);
 }
 
 const starting = (part: Part, cause: string): NodeFinding =>
@@ -164,14 +165,10 @@ function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramF
   if (reason === ACTIVATING) return pmxcfsStarts(part, ask);
   if (state === 'stopped')
     return fault(part, 'stopped', `${PMXCFS} is stopped`, `start it with "${facts.command('start', 'pmxcfs')}"`);
-  // systemd knows the exit code only.
-  const said = reason?.includes('exit-code') === true ? ask.lastError() : null;
+  const { hasOnlyCode, predicate } = serviceEndIn(reason ?? '');
+  const said = hasOnlyCode ? ask.lastError() : null;
   if (said !== null) return fault(part, 'failed', `${PMXCFS} does not start: ${said}`);
-  // A reason from the supervisor begins with a verb, such as "exited with code 5". Other reasons are whole sentences.
-  // The supervisor of release 0.1.0 says "ended".
-  if (reason === null || !/^(exited|was killed|ended|was ended|could not be started)\b/.test(reason))
-    return fault(part, 'failed', `${PMXCFS} is not running${reason === null ? '' : `: ${reason}`}`);
-  return fault(part, 'failed', `${PMXCFS} ${reason.replace(/: pmxcfs: (error: )?/, ': ')}`);
+  return fault(part, 'failed', `${PMXCFS} ${predicate ?? `is not running${reason === null ? '' : `: ${reason}`}`}`);
 }
 
 async function bundledEngineDown({ command, bundledEngine }: ProgramFacts, ask: Questions): Promise<NodeFinding> {
