@@ -258,7 +258,8 @@ async function start(): Promise<void> {
     );
     window.loadURL(pageOf(firstLink)).catch((error: unknown) => {
       // A link that arrives meanwhile aborts this load, and begins another.
-      if (!window.isDestroyed() && !messageOf(error).includes('ERR_ABORTED')) reject(new Error(messageOf(error)));
+      const toolError = messageOf(error);
+      if (!window.isDestroyed() && !toolError.includes('ERR_ABORTED')) reject(new Error(toolError));
     });
   });
   report('opened');

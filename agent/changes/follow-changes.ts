@@ -171,6 +171,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       setExpectedVotes: (votes) => engine.setExpectedVotes(votes),
       reload,
       readBack: (text) => engine.readBack(text),
+      listUnreadKeys: async (text) => (await engine.listUnreadKeys?.(text)) ?? [],
       startupSettings: () => engine.startupSettings(),
       restart: () => services.restart('engine'),
       changeTo,

@@ -54,6 +54,10 @@ export interface Check {
   readonly detail: string;
   /** Set on a failed check when it is known. Older agents do not send it. */
   readonly cause?: Cause | undefined;
+  /** The host that it is about, where several hosts are checked together. */
+  readonly host?: string;
+  /** The detail for the window, where `detail` names the flags of a command. Older agents do not send it. */
+  readonly detailInApp?: string;
 }
 
 export interface PlannedStep {

@@ -24,7 +24,7 @@ export const capitalize = (text: string, names: readonly string[] = []): string 
 export const lowerFirst = (text: string, names: readonly string[] = []): string =>
   beginsWithName(text, names) ? text : text.charAt(0).toLowerCase() + text.slice(1);
 
-export const withFullStop = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
+export const withFullStop = (text: string): string => (/[.!?]\s*$/.test(text) ? text.trimEnd() : `${text.trimEnd()}.`);
 
 export const withoutFullStop = (text: string): string => text.replace(/\.$/, '');
 
@@ -35,3 +35,11 @@ export const toSentence = (clause: string, names: readonly string[] = []): strin
 /** `The link is down.` becomes `the link is down`. */
 export const toClause = (sentence: string, names: readonly string[] = []): string =>
   withoutFullStop(lowerFirst(sentence, names));
+
+/** Puts a semicolon only after those that have no full stop. */
+export const joinClauses = (parts: readonly string[]): string =>
+  parts.map((part, index) => (index === parts.length - 1 || part.endsWith('.') ? part : `${part};`)).join(' ');
+
+/** For a text that may begin with any name, such as that of a node: only a word that is certainly none gets the capital. */
+export const capitalizeCommonWord = (text: string): string =>
+  /^(?:an?|both|guest|it|its|no|some|the|there|this|two|version|with) /.test(text) ? capitalize(text) : text;

@@ -74,6 +74,10 @@ export class SwitchableEngine implements GroupEngine {
   readBack(text: string): Promise<readonly string[]> {
     return this.#engine.readBack(text);
   }
+
+  async listUnreadKeys(text: string): Promise<string[]> {
+    return (await this.#engine.listUnreadKeys?.(text)) ?? [];
+  }
   readLinks(): LinkReading | null {
     return this.#engine.readLinks?.() ?? null;
   }

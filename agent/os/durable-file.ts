@@ -161,7 +161,7 @@ export function readFileOrNull(file: string): Buffer | null {
   } catch (error) {
     if (isMissing(error)) return null;
     // Errors of reading, unlike those of opening, do not name the file.
-    if (error instanceof Error && !error.message.includes(file)) error.message = `${file}: ${error.message}`;
+    if (error instanceof Error && !('path' in error)) error.message = `${file}: ${error.message}`;
     throw error;
   }
 }

@@ -57,7 +57,9 @@ const LIST_MS = 2_000;
 
 /** The supervisor is there and does not answer. */
 function explainSilence(error: unknown): never {
-  if (!messageOf(error).includes('timeout')) throw error;
+  // birpc gives its timeout no code.
+  const toolError = messageOf(error);
+  if (!toolError.includes('timeout')) throw error;
   throw new Error("the agent's service supervisor on this node is not responding", {
     cause: error,
   });

@@ -46,8 +46,12 @@ export type Course =
   /** `startDelayMs` is added to the time of the stages `load`. */
   | { readonly kind: 'stage'; readonly stage: number; readonly turn: number | null; readonly startDelayMs?: number }
   | { readonly kind: 'turn'; readonly turn: number | null }
-  | { readonly kind: 'undo'; readonly by: string | null; readonly reason: string }
-  | { readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null; readonly reason: string };
+  | ({ readonly kind: 'undo'; readonly by: string | null } & Grounds)
+  | ({ readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null } & Grounds);
+
+export type Grounds = Pick<Outcome, 'cause' | 'reason'>;
+
+export const UNCONFIRMED: Grounds = { reason: 'nobody confirmed it in time', cause: { code: 'unconfirmed' } };
 
 /** A node that is being rolled back and says nothing for so long rolls back by its own clock. */
 const ROLLBACK_MS = 60_000;
@@ -78,9 +82,9 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   for (const node of nodes) {
     const answer = answers.get(node);
     if (answer?.state === 'failed')
-      return { kind: 'undo', by: nameOf(node), reason: `${nameOf(node)}: ${answer.detail}` };
+      return { kind: 'undo', by: nameOf(node), ...groundsIn(answer, `${nameOf(node)}: `) };
     // The node rolled back by its own clock, because it heard nothing for too long.
-    if (answer?.state === 'back') return { kind: 'undo', by: nameOf(node), reason: answer.detail };
+    if (answer?.state === 'back') return { kind: 'undo', by: nameOf(node), ...groundsIn(answer, '') };
   }
   const joining = joiningOf(rollout);
   // The next change of the record would fail because of it, and that may be an hour away.
@@ -89,13 +93,17 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   const lateMs = Math.min(waited - stage.withinMs, now - calledAt - SILENCE_MS);
   if (stage.name === 'confirm' && joining.length > 0)
     return welcome(joining, lateMs, progress) ?? renewal(rollout, joining, progress);
-  if (stage.name === 'confirm')
-    return waited > stage.withinMs ? { kind: 'undo', by: null, reason: 'nobody confirmed it in time' } : null;
+  if (stage.name === 'confirm') return waited > stage.withinMs ? { kind: 'undo', by: null, ...UNCONFIRMED } : null;
   if (waiting.length === 0 && away.length === 0)
     return onward(rollout, Math.max(0, ...nodes.map((node) => answers.get(node)?.startDelayMs ?? 0)));
   const turn = stage.inTurn === true && away.length === 0 ? nextTurn(waiting) : null;
   if (turn !== null || lateMs <= 0) return turn;
-  return { kind: 'undo', by: null, reason: lateWords(stage, waiting, away, progress) };
+  return { kind: 'undo', by: null, ...explainDelay(stage, waiting, away, progress) };
+}
+
+function groundsIn({ cause, detail }: NodeAnswer, prefix: string): Grounds {
+  const rejected = cause?.rejected && { ...cause.rejected, reason: prefix + cause.rejected.reason };
+  return { reason: prefix + detail, ...(cause && { cause: { ...cause, ...(rejected && { rejected }) } }) };
 }
 
 export const REPLACED = 'corosync.conf in /etc/pve was changed in the meantime';
@@ -137,20 +145,23 @@ function onward({ stage, stages }: Rollout, startDelayMs = 0): Course {
     : { kind: 'end', outcome: 'confirmed', by: null, reason: 'it has been applied on every node' };
 }
 
-function lateWords(
+function explainDelay(
   { name, withinMs, inTurn }: Stage,
   waiting: readonly number[],
   away: readonly number[],
   { nameOf, spares }: Progress,
-): string {
+): Grounds {
   const names = (nodes: readonly number[]): string => nodes.map(nameOf).join(', ');
   const within = `within ${Math.round(withinMs / 1000)} s`;
   const [next] = waiting;
   if (inTurn === true && next !== undefined && !spares(next))
-    return `a restart of ${nameOf(next)} would cause a loss of quorum`;
+    return { reason: `a restart of ${nameOf(next)} would cause a loss of quorum`, cause: { code: 'other' } };
   return waiting.length === 0
-    ? `${names(away)} did not rejoin the cluster ${within}`
-    : `${names(waiting)} did not report "${WANTED[name]}" ${within}`;
+    ? { reason: `${names(away)} did not rejoin the cluster ${within}`, cause: { code: 'membership' } }
+    : {
+        reason: `${names(waiting)} did not report "${WANTED[name]}" ${within}`,
+        cause: { code: name === 'load' ? 'not-in-effect' : 'other' },
+      };
 }
 
 const WANTED: Readonly<Record<Stage['name'], string>> = {
@@ -186,7 +197,7 @@ export type NextStep =
   | { readonly kind: 'wait' }
   | { readonly kind: 'steer'; readonly rollout: Rollout; readonly course: Course }
   | { readonly kind: 'carry-out'; readonly rollout: Rollout; readonly stage: Stage }
-  | { readonly kind: 'undo'; readonly why: string }
+  | { readonly kind: 'undo'; readonly why: string; readonly cause?: Grounds['cause'] }
   /** This node leaves the cluster now. */
   | { readonly kind: 'leave'; readonly rollout: Rollout }
   /** The trial is over: the file stays, or the old one is back already. */
@@ -233,12 +244,13 @@ function byOwnClock(seen: SeenRollout, trial: Trial): NextStep | null {
   const joining = mine === null ? [] : isByHand(mine) ? addedBy(trial.change) : joiningOf(mine);
   if (deadline === null || now < Math.max(deadline, calledAt + SILENCE_MS) + allowedMs(joining, ring)) return null;
   if (joining.length > 0 && trial.loaded) return { kind: 'undo', why: notJoined(joining, arrived) };
-  if (trial.confirming) return { kind: 'undo', why: 'nobody confirmed it in time' };
+  if (trial.confirming) return { kind: 'undo', why: UNCONFIRMED.reason, cause: UNCONFIRMED.cause };
   const isWhole = mine?.nodes.every((node) => ring.has(node)) ?? false;
-  if (mine === null || !isWhole) return { kind: 'undo', why: 'not all nodes were online in time' };
+  if (mine === null || !isWhole)
+    return { kind: 'undo', why: 'not all nodes were online in time', cause: { code: 'membership' } };
   const late = mine.nodes.filter((node) => (seen.answers.get(node)?.stage ?? -1) < mine.stage).map(seen.nameOf);
   const who = late.length === 0 ? '' : `: ${late.join(', ')} had not reported "${WANTED[stageOf(mine).name]}"`;
-  return { kind: 'undo', why: `it did not take effect in time${who}` };
+  return { kind: 'undo', why: `it did not take effect in time${who}`, cause: { code: 'not-in-effect' } };
 }
 
 /** The corosync.conf that the cluster has confirmed. The tree may have another one, which is still to be proven. */
@@ -254,6 +266,8 @@ export function patienceMs(rollout: Rollout): number {
 }
 /** The nodes see a stage begin, and its end, at slightly different moments. */
 const MARGIN_MS = 5_000;
+
+const groundsOf = ({ cause, reason }: Grounds): Grounds => ({ reason, ...(cause && { cause }) });
 
 /** Applies `course` to the record. */
 export function steered(rollout: Rollout, course: Course, { by, atMs }: Pick<Outcome, 'by' | 'atMs'>): Rollout {
@@ -271,12 +285,12 @@ export function steered(rollout: Rollout, course: Course, { by, atMs }: Pick<Out
     case 'turn':
       return { ...rollout, turn: course.turn };
     case 'undo':
-      return { ...rollout, turn: null, undo: { by: course.by ?? by, reason: course.reason } };
+      return { ...rollout, turn: null, undo: { by: course.by ?? by, ...groundsOf(course) } };
     case 'end':
       return {
         ...rollout,
         turn: null,
-        outcome: { kind: course.outcome, reason: course.reason, by: course.by ?? by, atMs },
+        outcome: { kind: course.outcome, ...groundsOf(course), by: course.by ?? by, atMs },
       };
   }
 }

@@ -13,7 +13,7 @@ import type { JoinAnswer, JoinCall } from '../node/peers/join-calls.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
 import { errnoOf } from '../core/tree/file-calls.ts';
-import { nextStep, REPLACED, steer, steered, type Course, type SeenRollout } from './decide.ts';
+import { nextStep, REPLACED, steer, steered, type Course, type NextStep, type SeenRollout } from './decide.ts';
 import { arrivedIn, LONGEST_START_MS } from './joining.ts';
 import {
   isOpen,
@@ -39,7 +39,7 @@ const REST_MS = 2_000;
 const SOON_MS = { steering: 1, following: 25 };
 const FEW_NODES = 5;
 
-export type Said = Pick<NodeAnswer, 'state' | 'detail' | 'warnings' | 'startDelayMs'>;
+export type Said = Pick<NodeAnswer, 'state' | 'detail' | 'cause' | 'warnings' | 'startDelayMs'>;
 
 /** The present state, as this node sees it. */
 export interface Look extends SeenRollout {
@@ -211,7 +211,7 @@ export class Follower {
         await this.#carryOut(step.rollout, step.stage);
         break;
       case 'undo':
-        await this.#rollBack(look, step.why);
+        await this.#rollBack(look, step);
         break;
       case 'leave':
         // Without quorum the record may be an old one: the others may have decided otherwise since.
@@ -304,7 +304,7 @@ export class Follower {
     if (said !== null) this.#answer = { id: rollout.id, stage: rollout.stage, ...said };
   }
 
-  async #rollBack({ rollout, treeWritable }: Look, why: string): Promise<void> {
+  async #rollBack({ rollout, treeWritable }: Look, { cause, why }: Extract<NextStep, { kind: 'undo' }>): Promise<void> {
     const { conf } = this.#ports.parts;
     const part = rollout === null || conf.trial !== null ? conf : this.#partOf(rollout);
     // The trial of an earlier rollout may still be here: its end is no answer to the present one.
@@ -312,7 +312,12 @@ export class Follower {
     const said = await part.rollBack(why, treeWritable);
     if (!isOpen(rollout) || isOfAnother) return;
     // Where the record does not ask for it, the others learn why from this answer.
-    this.#answer = { id: rollout.id, stage: rollout.stage, state: 'back', detail: rollout.undo === null ? why : said };
+    this.#answer = {
+      id: rollout.id,
+      stage: rollout.stage,
+      state: 'back',
+      ...(rollout.undo === null ? { detail: why, ...(cause && { cause }) } : { detail: said }),
+    };
   }
 
   async #tell(): Promise<void> {

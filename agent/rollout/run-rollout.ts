@@ -17,7 +17,7 @@ import {
   type Procedure,
   type Say,
 } from '../core/procedure.ts';
-import { steered } from './decide.ts';
+import { steered, type Grounds } from './decide.ts';
 import {
   isOpen,
   loadTimeOf,
@@ -191,7 +191,7 @@ export async function untilEnded({ clock, tree }: Ports, id: string, signal: Abo
 export async function requestRollback(
   { tree }: Pick<Ports, 'tree'>,
   id: string,
-  { by, reason }: { readonly by: string; readonly reason: string },
+  { by, ...grounds }: Grounds & { readonly by: string },
 ): Promise<boolean> {
   for (;;) {
     const record = await readRecord(tree);
@@ -200,14 +200,14 @@ export async function requestRollback(
     if (rollout.undo !== null) return true;
     const { isFinal = false, isPastCancel = false } = stageOf(rollout);
     if (isFinal || isPastCancel) return false;
-    const next = steered(rollout, { kind: 'undo', by, reason }, { by, atMs: 0 });
+    const next = steered(rollout, { kind: 'undo', by, ...grounds }, { by, atMs: 0 });
     if (await changeRecord(tree, record, next)) return true;
   }
 }
 
 /** Requests a rollback on behalf of the author. Returns false when it is too late. */
 export const cancelRollout = (node: Pick<Ports, 'tree'>, { author, id }: Rollout): Promise<boolean> =>
-  requestRollback(node, id, { by: author, reason: 'it was canceled' });
+  requestRollback(node, id, { by: author, reason: 'it was canceled', cause: { code: 'person' } });
 
 export const TOO_LATE_TO_CANCEL = 'it is too late to cancel: waiting for the result of the change';
 

@@ -70,6 +70,9 @@ export const saveLine = (path: string, line: string): void =>
   });
 
 /** Returns the reason in a system error: "no space left on device" from "ENOSPC: no space left on device, write". */
-export const reasonOf = (error: unknown): string => /^E[A-Z]+: ([^,]+)/.exec(messageOf(error))?.[1] ?? messageOf(error);
+export function reasonOf(error: unknown): string {
+  const toolError = messageOf(error);
+  return /^E[A-Z]+: ([^,]+)/.exec(toolError)?.[1] ?? toolError;
+}
 
 export const codeOf = (error: unknown): unknown => (error instanceof Error && 'code' in error ? error.code : undefined);

@@ -109,12 +109,12 @@ const linesIn = (file: string): string[] =>
 
 function takeHosts(from: string, to: string, once: Once, warnings: string[]): void {
   const former = readSettings(from);
-  if (typeof former === 'string') throw new Error(`it ${former.split('. ')[0] ?? former}`);
   if (former === null) return;
+  if ('kind' in former) throw new Error(`it ${former.clause}`);
   const entries = [...former.hosts, ...former.marks, ...Object.entries(former.maintenance)];
   once('hosts.json', entries, (fresh) => {
-    const { warning, ...own } = loadSettings(to);
-    if (warning !== null) warnings.push(warning.replace(/; the list of hosts is empty now\.$/, '.'));
+    const { warning, ...own } = loadSettings(to, { isRefilled: true });
+    if (warning !== null) warnings.push(warning);
     const isFresh = (entry: unknown): boolean => fresh.some((one) => one === entry);
     const maintenance = fresh.filter((entry): entry is [string, number] => Array.isArray(entry));
     const added = {

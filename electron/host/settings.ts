@@ -50,7 +50,10 @@ const file = z.discriminatedUnion('version', [
 const FILE = 'hosts.json';
 
 /** Reads the settings. A file that is damaged, or of a newer version, is renamed, and the list starts empty. */
-export function loadSettings(directory: string): Saved & {
+export function loadSettings(
+  directory: string,
+  { isRefilled = false } = {},
+): Saved & {
   /** A sentence for the user when the file could not be used. */
   readonly warning: string | null;
 } {
@@ -58,10 +61,10 @@ export function loadSettings(directory: string): Saved & {
   try {
     const found = read(path);
     if (found === null) return { ...EMPTY, warning: null };
-    if (typeof found !== 'string') return { ...found, warning: null };
+    if (!('kind' in found)) return { ...found, warning: null };
     return {
       ...EMPTY,
-      warning: `${path} ${found}. It is kept as ${putAside(path, found)}; the list of hosts is empty now.`,
+      warning: `${path} ${describeUnusable(found)}. It is kept as ${putAside(path, found)}${isRefilled ? '' : '; the list of hosts is empty now'}.`,
     };
   } catch (error) {
     return { ...EMPTY, warning: `${path} cannot be read: ${reasonOf(error)}.` };
@@ -69,10 +72,23 @@ export function loadSettings(directory: string): Saved & {
 }
 
 /** Reads the settings and changes nothing. Returns null when there are none, and the fault of a file that cannot be used. */
-export const readSettings = (directory: string): Saved | string | null => read(join(directory, FILE));
+export const readSettings = (directory: string): Saved | Unusable | null => read(join(directory, FILE));
 
-const writtenByNewer = (found: number, known: number): string =>
-  `has format ${found}, but this version of Ringmaster reads format ${known}. To use the file, install the newer version of Ringmaster and restore the original file name`;
+interface Unusable {
+  readonly kind: 'damaged' | 'newer';
+  /** It follows the name of the file: `was damaged`. */
+  readonly clause: string;
+}
+
+const unusable = (newer: number | null, known: number): Unusable =>
+  newer === null
+    ? { kind: 'damaged', clause: 'was damaged' }
+    : { kind: 'newer', clause: `has format ${newer}, but this version of Ringmaster reads format ${known}` };
+
+const describeUnusable = ({ clause, kind }: Unusable): string =>
+  kind === 'damaged'
+    ? clause
+    : `${clause}. To use the file, install the newer version of Ringmaster and restore the original file name`;
 
 /**
  * Renames a file of secrets that is damaged or of a newer version, because the app then begins a new one. Returns a sentence.
@@ -83,8 +99,8 @@ export function unusableSecrets(directory: string): string | null {
     const text = readFileOrNull(path)?.toString('utf8') ?? '{}';
     const newer = newerFormat(text, SECRETS_VERSION);
     if (newer === null && isJson(text)) return null;
-    const why = newer === null ? 'was damaged' : writtenByNewer(newer, SECRETS_VERSION);
-    return `${path} ${why}. It was renamed to ${putAside(path, why)}; you will have to enter your saved passwords again.`;
+    const fault = unusable(newer, SECRETS_VERSION);
+    return `${path} ${describeUnusable(fault)}. It was renamed to ${putAside(path, fault)}; you will have to enter your saved passwords again.`;
   } catch (error) {
     return `${path} cannot be read: ${reasonOf(error)}.`;
   }
@@ -99,21 +115,20 @@ function isJson(text: string): boolean {
   }
 }
 
-/** Returns null when there is no file, and a description of the fault when the file cannot be used. */
-function read(path: string): Saved | string | null {
+/** Returns null when there is no file, and the fault when the file cannot be used. */
+function read(path: string): Saved | Unusable | null {
   const text = readFileOrNull(path)?.toString('utf8') ?? null;
   if (text === null) return null;
   try {
     const { hosts: listed, marks: marked, maintenance } = file.parse(JSON.parse(text));
     return { hosts: listed, marks: marked, maintenance };
   } catch {
-    const newer = newerFormat(text, VERSION);
-    return newer === null ? 'was damaged' : writtenByNewer(newer, VERSION);
+    return unusable(newerFormat(text, VERSION), VERSION);
   }
 }
 
-function putAside(path: string, why: string): string {
-  const aside = `${path}.${why === 'was damaged' ? 'damaged' : 'newer'}-${Date.now()}`;
+function putAside(path: string, { kind }: Unusable): string {
+  const aside = `${path}.${kind}-${Date.now()}`;
   renameSync(path, aside);
   return aside;
 }
@@ -138,8 +153,8 @@ export function saveSettings(directory: string, next: Saved, known: Saved): void
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     oneAtATime(path, () => {
       const found = read(path);
-      if (typeof found === 'string') putAside(path, found);
-      const saved = found === null || typeof found === 'string' ? next : merged(found, known, next);
+      if (found !== null && 'kind' in found) putAside(path, found);
+      const saved = found === null || 'kind' in found ? next : merged(found, known, next);
       replaceFile(path, textOf({ version: VERSION, ...saved }), 0o600);
     });
   });

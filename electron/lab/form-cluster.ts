@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../agent/core/result.ts';
 import { allowanceMs } from '../../agent/core/engine/allowance.ts';
-import { withoutFullStop } from '../../agent/core/typography.ts';
+import { lowerFirst, withoutFullStop } from '../../agent/core/typography.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../host/agent/client.ts';
@@ -248,5 +248,3 @@ function missingInRing(report: NodeReport, away: readonly string[]): string | nu
   if (absent.length === 0) return null;
   return `it does not report ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} as a member`;
 }
-
-const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);

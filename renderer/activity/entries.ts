@@ -1,4 +1,5 @@
 /** Merges the tasks and the events of the nodes into one list, and filters it. Pure. */
+import { matchesSearch } from '../../agent/core/search-text.ts';
 import type { HostEvent, Task } from '../../electron/host/api.ts';
 
 type Severity = HostEvent['severity'];
@@ -36,13 +37,12 @@ export function listEntries(
 ): Entry[] {
   const passes = (severity: Severity, node: string): boolean =>
     SEVERITIES.indexOf(severity) >= SEVERITIES.indexOf(filter.atLeast) && ['', node].includes(filter.node);
-  const words = filter.text.toLowerCase().split(/\s+/);
   const oldestMs = hasOlderTasks && showsTasks(filter) ? (tasks.at(-1)?.startedMs ?? 0) : 0;
   const isWanted = ({ hostName, message, severity, source, timeMs }: HostEvent): boolean =>
     timeMs >= oldestMs &&
     ['', 'events', source].includes(filter.show) &&
     passes(severity, hostName) &&
-    words.every((word) => `${hostName} ${source} ${message}`.toLowerCase().includes(word));
+    matchesSearch(`${hostName} ${source} ${message}`, filter.text);
   return [
     ...tasks
       .filter((task) => showsTasks(filter) && passes(rateTask(task), task.node))

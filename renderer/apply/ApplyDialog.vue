@@ -5,6 +5,7 @@ import { setConfigVersion, type Machine } from '../../agent/core/conf/index.ts';
 import { checkProfile, type ProfileId } from '../../agent/core/conf/profiles.ts';
 import { buildTimeline } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
 import { nameVersion } from '../../agent/core/conf/version-words.ts';
+import { repeatsIn } from '../../agent/core/health/older-findings.ts';
 import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -53,11 +54,13 @@ function look(): void {
     if (wanted === text) offeredVersion.value = planned.offeredVersion ?? null;
     // Only this window knows the platform that the user has selected.
     const ofProfile = profile === undefined ? [] : checkProfile(planned.text, profile, cluster);
-    const warnings = [...planned.warnings, ...ofProfile.map(({ line, message }) => `Line ${line}: ${message}`)];
+    const added = ofProfile.map(({ line, message, rule }) => ({ warning: `Line ${line}: ${message}`, rules: [rule] }));
+    const warnings = [...planned.warnings, ...added.map(({ warning }) => warning)];
+    const repeats = [...repeatsIn(planned), ...added];
     // An agent plans without the fencing setup of Pacemaker.
     const lacksFencing = cluster.fencing !== undefined && knownFactsOf(cluster).hasTree && !planned.merged;
     const timeline = lacksFencing ? buildTimeline(planned.text, { ...knownFactsOf(cluster), running: current }) : null;
-    plan.value = { ...planned, warnings, ...(timeline !== null && { timeline }) };
+    plan.value = { ...planned, warnings, repeats, ...(timeline !== null && { timeline }) };
     disarmHa.value = plan.value.ha?.needsDisarm ?? false;
   });
 }
@@ -90,7 +93,15 @@ const refusal = computed(() => {
 const describeHa = ({ advice, sentence, warningWhileDisarmed }: NonNullable<ConfPlan['ha']>): string =>
   [sentence, advice ?? [], (disarmHa.value && warningWhileDisarmed) || []].flat().join(' ');
 
-const describeChange = ({ ha, method, nodes, text: after, timers, warnings }: ConfPlan): ProposedChange => ({
+const describeChange = ({
+  ha,
+  method,
+  nodes,
+  repeats = [],
+  text: after,
+  timers,
+  warnings,
+}: ConfPlan): ProposedChange => ({
   before: current,
   after,
   names: ['the current file', 'the new file'],
@@ -98,7 +109,11 @@ const describeChange = ({ ha, method, nodes, text: after, timers, warnings }: Co
   live: {
     method,
     nodes,
-    warnings: [...(ha === null ? [] : [describeHa(ha)]), ...warnings, ...(timers?.manual ?? [])],
+    warnings: [
+      ...(ha === null ? [] : [describeHa(ha)]),
+      ...warnings.filter((text) => !repeats.some(({ rules, warning }) => warning === text && rules.length > 0)),
+      ...(timers?.manual ?? []),
+    ],
     confirmWithinS: Number(within.value),
   },
 });

@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import { tagOfChange } from '../../agent/core/conf/change-report/outline.ts';
-import { areAlike } from '../../agent/core/conf/problem-groups.ts';
 import type { ReviewedChange } from '../../agent/core/conf/review.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
@@ -12,7 +11,7 @@ const {
   fromVersion = 0,
   toVersion = null,
 } = defineProps<{
-  differences: readonly Pick<ReviewedChange, 'advice' | 'effect' | 'obstacle' | 'sentence'>[];
+  differences: readonly Pick<ReviewedChange, 'advice' | 'effect' | 'obstacle' | 'sentence' | 'series'>[];
   fromVersion?: number;
   /** Null where the version is shown elsewhere. */
   toVersion?: number | null;
@@ -25,11 +24,11 @@ const showsAll = ref(false);
 const entries = computed(() => {
   const found: { readonly first: (typeof differences)[number]; readonly sentences: string[] }[] = [];
   for (const change of differences) {
-    const { advice, sentence } = change;
+    const { advice, sentence, series } = change;
     const entry = found.find(
       ({ first }) =>
-        /\bnode /i.test(sentence) &&
-        areAlike(first.sentence, sentence) &&
+        series !== undefined &&
+        first.series === series &&
         first.advice === advice &&
         tagOfChange(first) === tagOfChange(change),
     );

@@ -2,6 +2,7 @@
 import { Server } from '@lucide/vue';
 import { computed } from 'vue';
 import { formatStep } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
+import { repeatsIn } from '../../agent/core/health/older-findings.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';
@@ -20,14 +21,12 @@ defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
 const isHaAsAdvised = computed(() => plan.ha?.canDisarm === true && disarmHa.value === plan.ha.needsDisarm);
 /** The method, the timeline and the sections on the dependents and on the timers say these things already. */
 const warnings = computed(() => {
-  const ofTimers = plan.timers && plan.findings?.find(({ rule }) => rule === 'dependent-timers')?.message;
-  const ofStall = changedTimeline.value && plan.findings?.find(({ rule }) => rule === 'worse-outage')?.message;
-  return plan.warnings.filter(
-    (warning) =>
-      !warning.startsWith('The cluster engine restarts on ') &&
-      !plan.dependents?.some(({ detail }) => detail === warning) &&
-      ![ofTimers, ofStall].some((shown) => shown && warning.endsWith(shown)),
-  );
+  const shown = [...(plan.timers ? ['dependent-timers'] : []), ...(changedTimeline.value ? ['worse-outage'] : [])];
+  const known = [
+    ...repeatsIn(plan).flatMap(({ rules, warning }) => (rules.every((rule) => shown.includes(rule)) ? warning : [])),
+    ...(plan.dependents ?? []).map(({ detail }) => detail),
+  ];
+  return plan.warnings.filter((warning) => !known.includes(warning));
 });
 const changedTimeline = computed(() => {
   const { timeline = null } = plan;

@@ -3,12 +3,13 @@ import { changesBetween, sentenceOf, type Change } from '../../agent/core/conf/d
 import { parse, type Diagnostic } from '../../agent/core/conf/index.ts';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import { nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
-import { withoutFullStop } from '../../agent/core/typography.ts';
+import { rollbackCauseIn } from '../../agent/core/health/older-findings.ts';
+import { withFullStop, withoutFullStop } from '../../agent/core/typography.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 
-type Ended = Pick<EndedApply, 'after' | 'before' | 'incomplete' | 'outcome' | 'reason' | 'version'>;
+type Ended = Pick<EndedApply, 'after' | 'before' | 'cause' | 'incomplete' | 'outcome' | 'reason' | 'version'>;
 
-export interface RollbackCause {
+export interface ExplainedRollback {
   readonly version: number;
   /** For a banner: `Version 5 was rolled back because it was not confirmed in time.` */
   readonly sentence: string;
@@ -16,22 +17,11 @@ export interface RollbackCause {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-// The reasons are stored as sentences, by agent/rollout/decide.ts and by the trial of adopted clusters. The history still has
-// those of earlier releases.
-const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancell?ed|^Cancell?ed/;
-const UNCONFIRMED = /^nobody confirmed it in time/i;
-const BROKE_RING =
-  /not all nodes were online|did not rejoin the cluster|ring was not whole|did not come back into the ring|[Qq]uorum (?:is|was) lost|ring has lost|left the membership|Corosync (?:does not answer|is not responding)|does not see|has no quorum/;
-const DID_NOT_RUN =
-  /in effect|into effect|take effect|did not report "configuration loaded"|did not load it|did not answer "it runs"|did not take it/;
-/** Ours end with `(line 7)`. Corosync writes `parser error: /etc/corosync/corosync.conf:7: …` (coroparse.c). */
-const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
-
 /**
  * Why the last apply was not kept. Null when it was kept, and when the draft has none of its changes any more.
  * `history`: the newest first. `isRestored`: the cluster is as healthy as before the apply.
  */
-export function rollbackCause(history: readonly Ended[], draft: string, isRestored = true): RollbackCause | null {
+export function rollbackCause(history: readonly Ended[], draft: string, isRestored = true): ExplainedRollback | null {
   const [last] = history;
   if (last === undefined || last.outcome === 'confirmed') return null;
   const { outcome, reason, version } = last;
@@ -42,23 +32,22 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   const undone = isRestored && last.incomplete === undefined ? 'rolled back' : 'not kept';
   const ended = `${nameVersionFirst(version)} was ${outcome === 'refused' ? 'refused' : undone}`;
   const said = `${ended}: ${withoutFullStop(reason)}.`;
-  if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
-  if (UNCONFIRMED.test(reason))
+  const { code, keys = [], rejected } = rollbackCauseIn(last);
+  if (code === 'person') return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
+  if (code === 'unconfirmed')
     return { version, sentence: `${ended} because it was not confirmed in time.`, diagnostics: [] };
 
-  const [, ours, corosyncs] = LINE.exec(reason) ?? [];
-  const named = ours ?? corosyncs;
-  if (named !== undefined) {
-    const at = sameLineIn(draft, last.after, Number(named));
-    const own = reason.replace(/ \(line \d+\)/, '').replace(/\.?$/, '.');
+  if (rejected !== undefined) {
+    const at = sameLineIn(draft, last.after, rejected.line);
+    const own = withFullStop(rejected.reason);
     const diagnostics = at === null ? [] : [warning('rollback-cause', at, `${ended} because of this line.`, own)];
     return { version, sentence: `${ended}: ${own}`, diagnostics };
   }
 
-  const isRing = outcome === 'reverted' && BROKE_RING.test(reason);
-  if (!isRing && !DID_NOT_RUN.test(reason)) return { version, sentence: said, diagnostics: [] };
+  const isRing = outcome === 'reverted' && code === 'membership';
+  if (!isRing && code !== 'not-in-effect') return { version, sentence: said, diagnostics: [] };
   // A suspect is chosen among all changes that were tried: mending the likely one does not make another likely.
-  const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), reason).map(wordsOf));
+  const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), keys).map(wordsOf));
   const message = isRing
     ? `This change, applied in ${nameVersion(version)}, may have broken cluster communication.`
     : `This change may have prevented ${nameVersion(version)} from taking effect.`;
@@ -108,11 +97,12 @@ function sameLineIn(draft: string, tried: string, line: number): Place | null {
 const OF_PACKETS =
   /^(mcast(port|addr)|bindnetaddr|broadcast|ttl|(knet_)?transport|ip_version|netmtu|knet_mtu|secauth|crypto_.*|key(file)?|cluster_name|knet_compression_model)$/;
 
-/** The changes that the reason names; else those of packets and members; else those of timers and votes. */
-function suspectsAmong(changes: readonly Change[], reason: string): readonly Change[] {
-  const words = new Set(reason.split(/[^\w]+/));
+/** The changes of the keys that did not take effect; else those of packets and members; else those of timers and votes. */
+function suspectsAmong(changes: readonly Change[], keys: readonly string[]): readonly Change[] {
   const ranks: readonly ((change: Change) => boolean)[] = [
-    (change) => change.kind === 'value' && reason.includes(`${change.section}.`) && words.has(change.name),
+    (change) =>
+      change.kind === 'value' &&
+      keys.some((key) => key.startsWith(`${change.section}.`) && key.endsWith(`.${change.name}`)),
     (change) =>
       change.kind === 'value'
         ? change.section.startsWith('totem') && OF_PACKETS.test(change.name)

@@ -12,9 +12,11 @@ const { cluster, version } = defineProps<{
 
 const MAX_NAMES = 3;
 
-function describeVersion({ diskVersion, hostId, runningVersion, state }: ClusterMember): string {
-  if (diskVersion === null && runningVersion === null)
-    return state === 'absent' ? 'offline' : hostId === null ? 'not checked' : 'unreachable';
+const hasVersion = (member: ClusterMember): boolean => member.diskVersion !== null || member.runningVersion !== null;
+
+function describeVersion(member: ClusterMember): string {
+  const { diskVersion, hostId, runningVersion, state } = member;
+  if (!hasVersion(member)) return state === 'absent' ? 'offline' : hostId === null ? 'not checked' : 'unreachable';
   // Corosync runs a file without a config_version as version 0.
   const isSame = (diskVersion ?? 0) === runningVersion;
   return `version ${runningVersion ?? '?'}${isSame ? '' : `, on disk ${diskVersion ?? '?'}`}`;
@@ -31,7 +33,7 @@ const summary = computed(() => {
   });
   const rest = others.length < cluster.members.length ? [`Others: ${current}.`] : [];
   return {
-    differs: others.some((member) => describeVersion(member).startsWith('version')),
+    differs: others.some(hasVersion),
     text: [...sentences, ...rest].join(' '),
   };
 });

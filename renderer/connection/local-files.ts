@@ -41,10 +41,10 @@ export function shareTransport(transport: Transport): Transport {
   return {
     ...transport,
     on: (forward) => {
-      transport.on((message) => {
-        if (!message.startsWith(PREFIX)) return forward(message);
+      transport.on((frame) => {
+        if (!frame.startsWith(PREFIX)) return forward(frame);
         servesLocalFiles.value = true;
-        receive(message.slice(PREFIX.length));
+        receive(frame.slice(PREFIX.length));
       });
       transport.post(PREFIX);
     },

@@ -4,6 +4,7 @@ import { Terminal, type ITheme } from '@xterm/xterm';
 import '@xterm/xterm/css/xterm.css';
 import { RotateCw } from '@lucide/vue';
 import { nextTick, onBeforeUnmount, onMounted, ref, useTemplateRef, watch, watchEffect } from 'vue';
+import { capitalize } from '../../agent/core/typography.ts';
 import type { ConsoleOutput } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
@@ -28,7 +29,7 @@ function terminalTheme(): ITheme {
     scrollbarSliderActiveBackground: tokenColour('line-control'),
   };
   for (const name of ANSI) {
-    const bright = `bright${name.charAt(0).toUpperCase()}${name.slice(1)}` as `bright${Capitalize<typeof name>}`;
+    const bright = `bright${capitalize(name)}` as `bright${Capitalize<typeof name>}`;
     theme[name] = tokenColour(`ansi-${name}`);
     theme[bright] = tokenColour(`ansi-bright-${name}`);
   }

@@ -1,12 +1,13 @@
 /** The file that is shown: its contents now, and the edit of it, which is kept until it is saved or discarded. */
 import { computed, onScopeDispose, shallowRef, watch } from 'vue';
 import type { ComputedRef, ShallowRef, WritableComputedRef } from 'vue';
+import { errnoOf } from '../../agent/core/tree/file-calls.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { draftKey, type DraftText } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { base64OfText, bytesOf, contentsOf, digestOf, type Contents } from '../connection/decode.ts';
-import { errnoOf, errnoWords, readErrorWords } from '../words/file-words.ts';
+import { errnoWords, readErrorWords } from '../words/file-words.ts';
 
 export interface FilePlace {
   readonly hostId: string;
@@ -88,11 +89,10 @@ export function useOpenFile(place: () => FilePlace, isReadable: () => boolean): 
       const fresh = await presentOf(await backend.readFile(hostId, path));
       if (mine === latest) take(fresh);
     } catch (error) {
-      const { message } = asError(error);
-      const missing = errnoOf(message) === 'ENOENT' ? await presentOf(null) : null;
+      const missing = errnoOf(error) === 'ENOENT' ? await presentOf(null) : null;
       if (mine !== latest) return;
       if (missing !== null) take(missing);
-      else failure.value = readErrorWords(message);
+      else failure.value = readErrorWords(asError(error));
     }
   }
 

@@ -21,7 +21,10 @@ const removeFromHa = async (name: string): Promise<void> =>
   drawer.follow(await backend.removeFromHa(clusterId, [name]));
 async function clear(name: string): Promise<void> {
   const sentence = await backend.clearHaError(clusterId, name);
-  useToasts().show(sentence.includes('failed again') ? 'warn' : 'good', sentence);
+  // HA may have tried again already, and failed.
+  const state = await backend.haState(clusterId).catch(() => null);
+  const failures = state?.resources.find((resource) => resource.id === name || resource.name === name)?.failures;
+  useToasts().show(failures?.length === 0 ? 'good' : 'warn', sentence);
 }
 </script>
 

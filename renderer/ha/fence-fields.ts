@@ -1,4 +1,5 @@
 /** The fields of a fence device: their words, and which of them come first. Pure. */
+import { capitalize } from '../../agent/core/typography.ts';
 import type { FenceParameter } from '../../electron/host/api.ts';
 
 export const LAB_AGENT = 'fence_lab';
@@ -86,7 +87,7 @@ export function fieldsOf(parameters: readonly FenceParameter[], isSeparate: bool
         ...one,
         // Without a plug, Pacemaker gives the device the name of the node.
         isRequired: one.isRequired && one.usual === '' && one.kind !== 'switch' && !isPlug(one.name),
-        label: label ?? one.name.charAt(0).toUpperCase() + one.name.slice(1).replaceAll('_', ' '),
+        label: label ?? capitalize(one.name.replaceAll('_', ' ')),
         hint: label === undefined ? withoutFlags(one.description) : '',
         place: placeOf(one),
       };
@@ -99,5 +100,5 @@ const withoutFlags = (description: string): string =>
   description
     .replace(/ ?\([^)]*\)/g, (aside) => (FLAG.test(aside) ? '' : aside))
     .split(/(?<=\.) /)
-    .filter((sentence) => !FLAG.test(sentence))
+    .filter((part) => !FLAG.test(part))
     .join(' ');

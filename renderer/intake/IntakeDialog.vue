@@ -21,7 +21,7 @@ function showScript(): void {
     <Loading v-if="state.kind === 'reading'" :text="`Reading the files: ${state.percent} %`" />
     <div v-else class="stack-2">
       <p v-for="message in state.messages" :key="message" class="breaks">
-        {{ message.replace(/^pasted text/, 'The pasted text') }}
+        {{ message }}
       </p>
     </div>
     <template #actions>

@@ -4,6 +4,7 @@ import type { ReadFiles } from '../../agent/core/incidents/explain-files.ts';
 import { isForEditor, listDestinations } from '../../agent/core/intake/destination.ts';
 import type { NamedText } from '../../agent/core/intake/reports.ts';
 import { messageOf } from '../../agent/core/result.ts';
+import { capitalize } from '../../agent/core/typography.ts';
 import { visibleLine } from '../../agent/core/visible-text.ts';
 import type { LocalFile } from '../../electron/host/api.ts';
 import { sendCapture, showCapture } from '../captures/captures.ts';
@@ -57,6 +58,9 @@ export async function openInput(input: Input, purpose: Purpose): Promise<void> {
     outcome = { kind: 'failed', messages: [messageOf(error)], offersScript: false };
   }
   clearInterval(progress);
+  // A message may begin with the name of the file, which for pasted text is no name.
+  if (input.kind === 'text' && outcome !== null && outcome.kind !== 'reading')
+    outcome = { ...outcome, messages: outcome.messages.map((message) => capitalize(message)) };
   if (!signal.aborted) intake.value = outcome;
 }
 

@@ -43,9 +43,8 @@ export function ghostsOf({ cluster, draggedIds, hosts, operations, proposed }: K
   const looks = new Map<string, (name: string) => Look>();
   const own = proposed?.clusterId === cluster.id ? proposed : null;
   const begun = operations.find(({ id }) => id === own?.operationId);
-  const names = hosts.filter(({ id }) => own?.hostIds.includes(id)).map(nodeNameOf);
   for (const id of own?.hostIds ?? [])
-    if (own !== null) looks.set(id, (name) => (begun ? ofOperation(begun) : ofProposal(own, name, names)));
+    if (own !== null) looks.set(id, (name) => (begun ? ofOperation(begun) : ofProposal(own, name)));
   for (const operation of operations)
     if (operation.kind === 'join' && operation.state === 'running' && operation.clusterId === cluster.id)
       for (const id of operation.hostIds) looks.set(id, () => ofOperation(operation));
@@ -67,14 +66,11 @@ export function ghostsOf({ cluster, draggedIds, hosts, operations, proposed }: K
   });
 }
 
-function ofProposal({ error, operationId, preflight }: ProposedJoin, name: string, all: readonly string[]): Look {
+function ofProposal({ error, operationId, preflight }: ProposedJoin, name: string): Look {
   if (operationId !== null) return look('joining', 'Joining', 'Starting', 0);
   if (error !== null) return look('refused', preflight === null ? 'Not checked' : 'Cannot join', error);
   if (preflight === null) return look('checking', 'Checking…');
-  // With several hosts, the title of a host's own check begins with its name (drivers/agent/join.ts).
-  const checks = preflight.checks.filter(({ title }) =>
-    all.every((one) => one === name || !title.startsWith(`${one}: `)),
-  );
+  const checks = preflight.checks.filter(({ host = name }) => host === name);
   const of = (wanted: Check['state']): Check[] => checks.filter(({ state }) => state === wanted);
   const [failed] = of('fail');
   if (failed !== undefined) return look('refused', 'Cannot join', failed.detail);

@@ -17,8 +17,7 @@ const selected = computed(() => shown.value.flatMap(({ guest }) => (chosen.value
 const remark = computed(() => {
   if (store.error !== null) return `Could not load the guests. ${store.error}`;
   if (store.guests === null) return 'Loading the guests';
-  const missing = store.missing.find((sentence) => sentence.split(/[\s,:]+|\.(?: |$)/).includes(member.name));
-  return missing ?? (shown.value.length === 0 ? 'This node has no guests.' : null);
+  return store.missingOn(member.name) ?? (shown.value.length === 0 ? 'This node has no guests.' : null);
 });
 </script>
 

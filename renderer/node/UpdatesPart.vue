@@ -60,7 +60,8 @@ async function refresh(): Promise<void> {
   if (hostId === null) return;
   problems.value = [];
   const refreshed = await backend.refreshPackageLists(hostId).catch(asError);
-  problems.value = refreshed instanceof Error ? [refreshed.message] : refreshed.problems;
+  problems.value =
+    refreshed instanceof Error ? [refreshed.message] : refreshed.problems.map(({ sentence }) => sentence);
   await look();
 }
 </script>

@@ -70,8 +70,10 @@ function hostOf(
 /** Characters that no shell gives a meaning to. zsh(1) runs what stands behind a # that is typed: it has no comments there. */
 const PLAIN = /^[\p{L}\p{N} _.,:@%+/-]*$/u;
 
+const quoteUnlessPlain = (line: string): string => (PLAIN.test(line) ? line : quote(line));
+
 const comment = (text: string, indent = ''): string =>
   visibleText(text)
     .split('\n')
-    .map((line) => `# ${indent}${PLAIN.test(line) ? line : quote(line)}`)
+    .map((line) => `# ${indent}${quoteUnlessPlain(line)}`)
     .join('\n');

@@ -36,6 +36,7 @@ type Shown = Pick<OperationView, 'kind' | 'title'> & {
 export function stepLine({ kind, steps, title }: Shown): string {
   const step = steps.findLast(({ state }) => state === 'running');
   if (step === undefined) return 'Starting';
+  // eslint-disable-next-line local/no-parsed-sentence -- This only avoids naming the place twice: the line is true either way.
   const line = step.title.endsWith(` on ${step.where}`) ? step.title : `${step.title} on ${step.where}`;
   return kind === 'download-image' || line === title ? '' : line;
 }

@@ -1,5 +1,6 @@
 /** Joins what the nodes say into one entry for each storage. Pure. */
 import type { UsableKind } from '../../agent/core/conf/storage-kinds.ts';
+import { capitalizeCommonWord, withFullStop } from '../../agent/core/typography.ts';
 import type { ClusterStorages, SharedProof, StorageReport } from '../../electron/host/api.ts';
 
 export interface ShownStorage extends Pick<StorageReport, 'id' | 'type' | 'isShared' | 'content' | 'options'> {
@@ -65,7 +66,7 @@ export function summaryOf({ content, options, type }: ShownStorage): string {
 }
 
 /** The agent's sentences begin in lower case, and have no full stop. */
-export const asSentence = (text: string): string => text.replace(/^the /, 'The ').replace(/(?<![.!?])$/, '.');
+export const asSentence = (text: string): string => withFullStop(capitalizeCommonWord(text));
 
 export type ImageContent = 'import' | 'iso' | 'vztmpl';
 

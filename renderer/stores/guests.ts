@@ -39,6 +39,7 @@ export const useGuests = defineStore('guests', () => {
     return before?.length === kept.length && kept.every((one, index) => one === before[index]) ? before : kept;
   });
   const missing = computed(() => current.value?.missing ?? []);
+  const missingOn = (node: string): string | null => current.value?.missingOn?.[node] ?? null;
   const doing = computed(() => doingNow(fleet.operations, fleet.cluster?.id ?? ''));
   const on = (node: string): readonly GuestView[] => guests.value?.filter((one) => one.node === node) ?? [];
 
@@ -60,7 +61,7 @@ export const useGuests = defineStore('guests', () => {
     try {
       const fresh = await backend.guests(clusterId);
       const before = known.value?.clusterId === clusterId ? known.value.guests : [];
-      known.value = { clusterId, missing: fresh.missing, guests: keepSame(before, fresh.guests) };
+      known.value = { ...fresh, clusterId, guests: keepSame(before, fresh.guests) };
       error.value = null;
     } catch (thrown) {
       error.value = asError(thrown).message;
@@ -100,5 +101,5 @@ export const useGuests = defineStore('guests', () => {
     onBeforeUnmount(() => pauses.splice(pauses.indexOf(everyMs), 1));
   }
 
-  return { guests, missing, error, on, stateNow, follow };
+  return { guests, missing, missingOn, error, on, stateNow, follow };
 });

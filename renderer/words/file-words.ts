@@ -1,4 +1,5 @@
 /** Sentences about files of /etc/pve and their history. Pure. */
+import { errnoOf } from '../../agent/core/tree/file-calls.ts';
 import type { FileHistory, HistoryEntry } from '../../electron/host/api.ts';
 import { count, moment } from './time.ts';
 
@@ -24,13 +25,10 @@ const ERRORS: Readonly<Record<string, string>> = {
 export const errnoWords = (errno: string): string =>
   ERRORS[errno] ?? `The file system rejected the operation (${errno}).`;
 
-/** The message of a failed read: it begins with the errno when the file system refused it. */
-export function readErrorWords(message: string): string {
-  const errno = errnoOf(message);
-  return errno === null ? message : errnoWords(errno);
+export function readErrorWords(error: Error): string {
+  const errno = errnoOf(error);
+  return errno === null ? error.message : errnoWords(errno);
 }
-
-export const errnoOf = (message: string): string | null => /^(E[A-Z]+)\b/.exec(message)?.[1] ?? null;
 
 /** Why a file has no history; null when it has one. */
 export const NO_HISTORY: Readonly<Record<FileHistory['rule'], string | null>> = {

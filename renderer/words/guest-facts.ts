@@ -1,4 +1,5 @@
 /** Guests as the page shows them: words, order, groups, search. Pure. */
+import { matchesSearch } from '../../agent/core/search-text.ts';
 import type { GuestsRequest, GuestView, OperationView } from '../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 
@@ -121,14 +122,12 @@ export type StateFilter = 'all' | 'running' | 'off' | 'problems';
 
 /** All words of the search must occur in the name, the number, the address, the node or the state. */
 export function matching(guests: readonly ShownGuest[], search: string, only: StateFilter): ShownGuest[] {
-  const wanted = search.toLowerCase().split(/\s+/).filter(Boolean);
   return guests.filter(({ guest, state }) => {
     if (only === 'running' && !runs(guest)) return false;
     if (only === 'off' && guest.state !== 'off') return false;
     if (only === 'problems' && state.tone !== 'bad' && state.tone !== 'warn') return false;
-    const text =
-      `${nameOf(guest)} ${guest.vmid} ${guest.address?.address ?? ''} ${guest.node} ${state.label} ${state.words}`.toLowerCase();
-    return wanted.every((word) => text.includes(word));
+    const text = `${nameOf(guest)} ${guest.vmid} ${guest.address?.address ?? ''} ${guest.node} ${state.label} ${state.words}`;
+    return matchesSearch(text, search);
   });
 }
 

@@ -2,6 +2,7 @@
 import { nameFormerVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import { describeLosses, type Loss } from '../../agent/core/health/baseline/compare.ts';
 import { counted } from '../../agent/core/counted.ts';
+import { lowerFirst } from '../../agent/core/typography.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { nameList, sentence } from './health-words.ts';
 import { linkNames } from './member-links.ts';
@@ -62,7 +63,7 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   if (brokenFromMs !== null && brokenFromMs <= nowMs) {
     // The cause is unknown: a node may have been rebooted.
     const seen = trial.lost.length > 0 || isBack ? 'Cluster communication was interrupted' : 'Quorum was lost';
-    const headline = `${seen} after ${version.replace(/^./, (letter) => letter.toLowerCase())} was applied.`;
+    const headline = `${seen} after ${lowerFirst(version)} was applied.`;
     return { ...story('bad', headline, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
   }
   if (isBack) return story('warn', `${version} will not be kept.`, rollback, harm);

@@ -3,6 +3,7 @@
  * done on every node or rolled back on every node.
  */
 import { listedNodes } from '../../core/engine/settings.ts';
+import { lowerFirst } from '../../core/typography.ts';
 import { agentVersion } from '../../os/program.ts';
 import { err } from '../../core/result.ts';
 import { changeableConf, endedApplies } from '../edit-conf/apply.ts';
@@ -100,7 +101,7 @@ export async function changeLive(
   const asked = ASKED[request.kind];
   const begin = {
     id: 'begin',
-    title: `Check that the cluster can ${asked.charAt(0).toLowerCase()}${asked.slice(1)}`,
+    title: `Check that the cluster can ${lowerFirst(asked)}`,
     command: 'pvecm status',
   };
   const procedure = new Procedure([begin, ...plan.steps], watcher);

@@ -4,6 +4,7 @@
  */
 import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import { listed } from '../../core/conf/named-node.ts';
+import type { RollbackCause } from '../../core/conf/rollback-cause.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
 import { quote } from '../../core/shell-word.ts';
@@ -95,6 +96,8 @@ export interface EndedApply {
   readonly changes: readonly string[];
   readonly outcome: 'confirmed' | 'reverted' | 'refused';
   readonly reason: string;
+  /** Missing from older records: read it with `rollbackCauseIn`. */
+  readonly cause?: RollbackCause | undefined;
   /** Why a rollback did not restore the old configuration on every node. */
   readonly incomplete?: string;
   /** The person who ended it, or the node whose clock did. */
@@ -340,8 +343,19 @@ export const endedApplies = async ({ tree }: Pick<Node, 'tree'>): Promise<EndedA
 function endedApply(rollout: ConfRollout): EndedApply[] {
   const { change, outcome } = rollout;
   if (outcome === null) return [];
-  const { kind, reason, by, atMs: endedMs } = outcome;
-  return [{ ...summary(rollout), endedMs, outcome: kind, reason, by, before: change.before, after: change.after }];
+  const { kind, reason, cause, by, atMs: endedMs } = outcome;
+  return [
+    {
+      ...summary(rollout),
+      endedMs,
+      outcome: kind,
+      reason,
+      ...(cause && { cause }),
+      by,
+      before: change.before,
+      after: change.after,
+    },
+  ];
 }
 
 const summary = ({ id, author, change, startedMs, startedOn: leader }: ConfRollout) => ({

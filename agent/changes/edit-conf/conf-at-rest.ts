@@ -3,8 +3,9 @@
  * have confirmed.
  */
 import { versionOf } from '../../core/conf/read-model.ts';
+import { rollbackCauseIn } from '../../core/health/older-findings.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { faultIn, faultWords } from '../../rollout/last-good/choose-conf.ts';
+import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { isCommonConf, isRunInRing, wasCommonConf } from '../../rollout/last-good/common-conf.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { BeginByHand } from './begin-by-hand.ts';
@@ -110,7 +111,8 @@ export class ConfAtRest {
     const { change, outcome } = rollout;
     const { after: text, version } = change;
     if (outcome.kind === 'confirmed' || version <= (versionOf(local) ?? 0)) return;
-    this.#ports.refused({ text, version, ...faultIn(outcome.reason) });
+    const { line = null, reason = outcome.reason } = rollbackCauseIn(outcome).rejected ?? {};
+    this.#ports.refused({ text, version, kind: 'cannot-start', reason, line });
   }
 
   async #hasTreeConf(local: string, seen: Look): Promise<void> {

@@ -1,6 +1,7 @@
 /** Checks whether this node can run a new corosync.conf. No node uses the file before all nodes have agreed. */
 import { dialectOfEngine } from '../../core/conf/engines.ts';
-import { diagnoseMachines, refusalOf, type Machine } from '../../core/conf/index.ts';
+import { diagnoseMachines, type Machine } from '../../core/conf/index.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import { isSameFile } from '../../node/repaired-conf.ts';
 import { allFacts } from '../../rollout/store.ts';
@@ -8,7 +9,7 @@ import { knownMachines } from './known-machines.ts';
 import { runPreflight, type PreflightFacts } from '../../core/health/baseline/preflight.ts';
 import { counted } from '../../core/counted.ts';
 import { messageOf } from '../../core/result.ts';
-import { faultWords } from '../../rollout/last-good/choose-conf.ts';
+import { faultWords, type Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
@@ -26,12 +27,18 @@ export async function checkConf(
   rollout: ConfRollout,
 ): Promise<Said> {
   const { disk, witness } = ports;
-  const refused = (detail: string): Said => ({ state: 'failed', detail });
+  const refused = (detail: string): Said => ({ state: 'failed', detail, cause: { code: 'other' } });
   const fixed = renaming.whyNot(rollout.change);
   if (fixed !== null) return refused(fixed);
   const { before } = rollout.change;
   const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change), isByHand(rollout));
-  if (refusal !== null) return refused(refusal);
+  if (refusal !== null) {
+    const { line, reason } = refusal;
+    return {
+      ...refused(faultWords(refusal)),
+      ...(line !== null && { cause: { code: 'other', rejected: { line, reason } } }),
+    };
+  }
   // Commands other than an apply, and files written by hand, have no plan that asks the nodes.
   const facts = await readServiceFacts(ports);
   const nodes = [{ name: ports.self.name, facts }];
@@ -68,36 +75,42 @@ export async function readPreflightFacts(ports: ConfPartPorts, before: string): 
   return { ...services, keyDigest: sealingKey(), rollbackFault: fault === null ? null : faultWords(fault) };
 }
 
+type Obstacle = Pick<Fault, 'line' | 'reason'>;
+
+const unplaced = (reason: string | null): Obstacle | null => (reason === null ? null : { reason, line: null });
+
 /** Why this node could not run the file, or null. Changes nothing, so the plan of an apply asks it too. */
 export async function whyNotHere(
   { disk, engine, repaired, self, startFault, tree, whyRefused }: ConfPartPorts,
   planned: Pick<ConfRollout['change'], 'before' | 'after' | 'between' | 'engine' | 'method'>,
   own: OwnMachine | undefined,
   isEdit = true,
-): Promise<string | null> {
+): Promise<Obstacle | null> {
   const { after, before, between = [], engine: change, method } = planned;
   const kind = change?.to ?? engine.kind();
   const pending = repaired?.read()?.text;
   if (pending !== undefined && isSameFile(pending, disk.readConf()) && !isSameFile(pending, before))
-    return 'a repair has installed a corosync.conf that is not in /etc/pve yet. The nodes complete or discard it within a minute, so try again then';
-  const mistake = (machines: readonly Machine[]): string | null => {
+    return unplaced(
+      'a repair has installed a corosync.conf that is not in /etc/pve yet. The nodes complete or discard it within a minute, so try again then',
+    );
+  const mistake = (machines: readonly Machine[]): Obstacle | null => {
     const dialect = dialectOfEngine(kind);
     const found = diagnoseMachines(after, { running: before, dialect, machines });
     const error = found.find(({ severity }) => severity === 'error');
-    return error === undefined ? null : refusalOf(error);
+    return error === undefined ? null : { reason: `${error.message} ${withoutFullStop(error.why)}`, line: error.line };
   };
   const here = own === undefined ? null : mistake([{ ...own, ...self, isCurrent: true }]);
   if (here !== null) return here;
   for (const text of [after, ...between]) {
     const fault = await startFault(text, kind);
-    if (fault !== null) return faultWords(fault);
+    if (fault !== null) return fault;
   }
   const behind = method === 'reload' ? whyLeftBehind(before, between[0] ?? after, engine.status()) : null;
   // The likely cause is a wrong address of another node. Its facts in the tree may be seconds old, so they only explain a refusal.
-  if (behind !== null) return mistake(knownMachines(engine.status(), await allFacts(tree))) ?? behind;
+  if (behind !== null) return mistake(knownMachines(engine.status(), await allFacts(tree))) ?? unplaced(behind);
   const step = { before, after, restarts: method !== 'reload' || change !== undefined };
   // A command has asked about its own change, and follows it.
-  return (await whyRefused?.(isEdit ? changesOfEdit(step) : [{ kind: 'conf', ...step }])) ?? null;
+  return unplaced((await whyRefused?.(isEdit ? changesOfEdit(step) : [{ kind: 'conf', ...step }])) ?? null);
 }
 
 /** Waits until the leaving nodes are gone, and keeps the quorum that their votes may have carried. */

@@ -86,14 +86,26 @@ export class ConfLoading {
           this.#loaded = '';
           return null;
         }
-        return { state: 'failed', detail: `the cluster engine did not load it: ${messageOf(error)}` };
+        return {
+          state: 'failed',
+          detail: `the cluster engine did not load it: ${messageOf(error)}`,
+          cause: { code: 'not-in-effect' },
+        };
       }
     }
     const { steadyMs } = stage;
     // An edit by hand may have settings that wait until a person restarts the engines.
     const unread = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
     const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
-    if (missing.length > 0) return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
+    if (missing.length > 0 && !isLate) return null;
+    if (missing.length > 0) {
+      const keys = (await engine.listUnreadKeys?.(text)) ?? [];
+      return {
+        state: 'failed',
+        detail: `not in effect: ${missing.join('; ')}`,
+        cause: { code: 'not-in-effect', keys },
+      };
+    }
     const runs = `version ${versionOf(text) ?? '?'} is running`;
     await startPacemaker(this.#ports, this.#trial);
     this.#runsSince ??= monotonic();
@@ -103,7 +115,7 @@ export class ConfLoading {
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
     if (this.#steadySince === null) {
       const detail = `${silent.join('; ')}. This change requires all links to be up: check the address, cable and firewall for that link, and try again`;
-      return lateMs < MEET_MS || !isLate ? null : { state: 'failed', detail };
+      return lateMs < MEET_MS || !isLate ? null : { state: 'failed', detail, cause: { code: 'other' } };
     }
     if (monotonic() - this.#steadySince < steadyMs) return null;
     return { state: 'done', detail: `${runs}, and every other node responds on every link` };

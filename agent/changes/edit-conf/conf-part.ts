@@ -4,6 +4,8 @@
  */
 import { versionOf } from '../../core/conf/read-model.ts';
 import { messageOf } from '../../core/result.ts';
+import { UNCONFIRMED } from '../../rollout/decide.ts';
+import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import type { ExpectedFile } from '../../core/pmxcfs/control.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
@@ -104,7 +106,7 @@ export class ConfPart implements PartOnTrial {
       const own = await ports.machine?.(asked);
       const machine = { addresses: [], ...own, roundTrips: roundTripsOf(ports.engine.status().links) };
       const [refusal, preflight] = await Promise.all([
-        whyNotHere(ports, asked, own),
+        whyNotHere(ports, asked, own).then((fault) => fault && faultWords(fault)),
         readPreflightFacts(ports, asked.before),
       ]);
       try {
@@ -156,7 +158,7 @@ export class ConfPart implements PartOnTrial {
       this.#trial.note({ undone: true });
     }
     this.#renaming.rollBack(trial.change);
-    return !trial.undone && trial.confirming && why === 'nobody confirmed it in time'
+    return !trial.undone && trial.confirming && why === UNCONFIRMED.reason
       ? why
       : `version ${versionOf(trial.change.before) ?? '?'} is running again`;
   }

@@ -56,6 +56,7 @@ export interface ConfPartPorts {
     reload(): Promise<Pick<ReloadReport, 'needsRestart'>>;
     /** A sentence for each setting of this text that the engine does not run. */
     readBack(text: string): Promise<readonly string[]>;
+    listUnreadKeys?(text: string): Promise<string[]>;
     /** See Engine.startupSettings. */
     startupSettings?(): NodeFacts['kept'] | null;
     restart(): Promise<void>;

@@ -1,10 +1,11 @@
 /** Ends the trial of an apply: keeps the file when the cluster is as healthy as planned, or rolls it back. */
 import { describeLosses, whyNotKept, type ApplyHealth } from '../../core/health/baseline/compare.ts';
+import { withoutFullStop } from '../../core/typography.ts';
 import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { engineStatus } from '../../node/wait-for.ts';
-import { steered } from '../../rollout/decide.ts';
+import { steered, type Grounds } from '../../rollout/decide.ts';
 import { isOfConf, isOpen, joiningOf, stageOf, titleOf, wordsOf, type ConfRollout } from '../../core/rollout/record.ts';
 import { requestRollback, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { changeRecord, endedRollouts, findRollout, lastRollout, readRecord } from '../../rollout/store.ts';
@@ -46,7 +47,9 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
     if (health !== null && refusal !== null) throw new NotKept(refusal, health);
     const losses = describeLosses(health?.losses ?? []);
     const reason =
-      losses === '' ? 'it was confirmed' : `it was confirmed, and these problems were accepted: ${losses.slice(0, -1)}`;
+      losses === ''
+        ? 'it was confirmed'
+        : `it was confirmed, and these problems were accepted: ${withoutFullStop(losses)}`;
     const course = { kind: 'end', outcome: 'confirmed', by: author, reason } as const;
     const next = steered(present, course, { by: author, atMs: node.clock.now() });
     if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
@@ -80,13 +83,21 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
 }
 
 /** Rolls the open apply back. Resolves when the cluster is as healthy as before, or has had the time for that. */
-export async function rollBackApply(node: Node, author: string, reason = `${author} rolled it back`): Promise<Ending> {
+export async function rollBackApply(
+  node: Node,
+  author: string,
+  grounds: Grounds = { reason: `${author} rolled it back`, cause: { code: 'person' } },
+): Promise<Ending> {
   const wasOnTrial = node.onTrial() !== null;
   const ended = await restartStoppedTimer(node, author);
   if (ended !== null) return { words: ended, health: null };
   const rollout = await lastRollout(node.tree);
   const baseline = rollout === null ? null : await readBaseline(node.tree, rollout);
-  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, { by: author, reason }))) {
+  if (
+    !isOfConf(rollout) ||
+    !isOpen(rollout) ||
+    !(await requestRollback(node, rollout.id, { by: author, ...grounds }))
+  ) {
     // The app asks all nodes whose timers have stopped at once, so another one may have finished the rollback meanwhile.
     const last = wasOnTrial ? await lastRollout(node.tree) : null;
     if (isOfConf(last) && last.outcome?.kind === 'reverted')

@@ -8,7 +8,7 @@ import { DOWN_S } from '../../guests/power/start-order.ts';
 import { SOFTDOG_LIMIT } from '../../pacemaker/fencing/softdog.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
-import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../core/procedure.ts';
+import { Procedure, throwIfCancelled, type Check, type Say, type Watcher } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { moveEngine, planMove } from '../move-engine/move.ts';
@@ -22,6 +22,15 @@ import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './p
 import { withNodes, type ReachedNode } from './reach-nodes.ts';
 import { tryDevices, useDevices } from './set-up-fencing.ts';
 import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
+
+export class CheckFailed extends Error {
+  readonly check: Check;
+
+  constructor(check: Check) {
+    super(`${check.title}: ${check.detail}`);
+    this.check = check;
+  }
+}
 
 /** Rejects when the names are wrong, and changes nothing. */
 export async function planHa(node: Node, request: HaRequest): Promise<HaPlan> {
@@ -87,7 +96,7 @@ export function addToHa(
       async (reached) => {
         const planned = await plan(node, request, reached);
         const failed = planned.checks.find(({ state }) => state === 'fail');
-        if (failed !== undefined) throw new Error(`${failed.title}: ${failed.detail}`);
+        if (failed !== undefined) throw new CheckFailed(failed);
         const procedure = new Procedure(planned.steps, watched);
         const step = async (id: string, work: () => Promise<void>): Promise<void> => {
           if (!planned.steps.some((one) => one.id === id)) return;

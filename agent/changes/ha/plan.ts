@@ -41,6 +41,12 @@ const pass = (id: string, title: string, detail: string): Check => ({ id, title,
 const warn = (id: string, title: string, detail: string): Check => ({ id, title, state: 'warn', detail });
 const fail = (id: string, title: string, detail: string): Check => ({ id, title, state: 'fail', detail });
 
+/** The window has fields and buttons in place of the flags of the command. */
+const failWithFlags = (id: string, title: string, detailInApp: string, flags: string): Check => ({
+  ...fail(id, title, `${detailInApp} ${flags}`),
+  detailInApp,
+});
+
 export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove: string | null): Check {
   const title = 'Corosync as the engine';
   if (engine === 'corosync') return pass('engine', title, 'The cluster runs on Corosync.');
@@ -62,11 +68,8 @@ export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | '
   const voters = members.filter(({ votes }) => votes > 0).length;
   if (voters >= 3) return pass('votes', title, `${voters} nodes vote.`);
   if (quorum.witness !== undefined) return pass('votes', title, 'The cluster has a QDevice.');
-  return fail(
-    'votes',
-    title,
-    `With ${voters === 1 ? 'only one voting node' : 'two nodes'} the cluster cannot survive a node failure. Add a node, or add a QDevice with "pvecm qdevice setup ADDRESS".`,
-  );
+  const text = `With ${voters === 1 ? 'only one voting node' : 'two nodes'} the cluster cannot survive a node failure. Add a node, or add a QDevice`;
+  return { ...fail('votes', title, `${text} with "pvecm qdevice setup ADDRESS".`), detailInApp: `${text}.` };
 }
 
 const NO_FENCING =
@@ -83,14 +86,14 @@ export function checkFencing(
   if (request === null) {
     const alone = present === 'devices' && configuration !== null ? withoutDevice(configuration, nodes) : [];
     if (alone.length > 0)
-      return fail('fencing', title, `No fence device is configured for ${listed(alone)}. ${waysToFence(nodes)}`);
+      return failWithFlags('fencing', title, `No fence device is configured for ${listed(alone)}.`, waysToFence(nodes));
     if (present !== 'none')
       return pass(
         'fencing',
         title,
         present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a fence device.',
       );
-    return fail('fencing', title, `${NO_FENCING} ${waysToFence(nodes)}`);
+    return failWithFlags('fencing', title, NO_FENCING, waysToFence(nodes));
   }
   if (request.kind === 'agent') {
     const named = Object.keys(request.nodeOptions);
@@ -113,10 +116,11 @@ export function checkFencing(
     return why === null ? [] : ` ${node} ${why}.`;
   });
   if (bare.length > 0 && (unable !== undefined || !acceptsSoftdog(request, nodes)))
-    return fail(
+    return failWithFlags(
       'fencing',
       title,
-      `${listed(bare)} ${bare.length === 1 ? 'has' : 'have'} no /dev/watchdog.${unable ?? ''} ${waysToFence(nodes)}`,
+      `${listed(bare)} ${bare.length === 1 ? 'has' : 'have'} no /dev/watchdog.${unable ?? ''}`,
+      waysToFence(nodes),
     );
   const unsupervised = nodes.filter(({ supervision }) => supervision !== 'systemd');
   if (unsupervised.length > 0)
@@ -152,10 +156,11 @@ export function checkMembers(
   return [
     bare.length === 0
       ? checkFencing(configuration, null, [])
-      : fail(
+      : failWithFlags(
           'fencing',
           'Fencing',
-          `No fence device is configured for ${bare.join(', ')}. Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
+          `No fence device is configured for ${bare.join(', ')}.`,
+          `Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
         ),
     lacking.length === 0
       ? pass('nodes', title, 'All online nodes are known to Pacemaker.')

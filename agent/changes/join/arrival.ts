@@ -1,4 +1,5 @@
 /** The new node waits for the ring and for the tree as long as the members wait for it (rollout/joining.ts), and no longer. */
+import { capitalizeCommonWord } from '../../core/typography.ts';
 import type { Node } from '../../node/node.ts';
 import { DOOR_PORT, type JoinCalls } from '../../node/peers/join-calls.ts';
 import { waitAtMost, type Look } from '../../node/wait-for.ts';
@@ -61,7 +62,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
 
   /** Suspects the network only when the engine ran while the members waited, as far as this node can know that. */
   const failure = (what: string, { cause, missing }: Extract<Look<string>, { missing: string }>): Failure => {
-    const seen = missing.replace(/^./, (first) => first.toUpperCase());
+    const seen = capitalizeCommonWord(missing);
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS

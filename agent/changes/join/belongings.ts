@@ -29,6 +29,8 @@ export interface ArrivalPlan {
   readonly moves: readonly { readonly from: string; readonly to: string }[];
   /** A sentence for each guest, and for each file that the cluster has with other contents. */
   readonly sentences: readonly string[];
+  /** The sentence that says that a guest is imported, by the path of its file. */
+  readonly announced: ReadonlyMap<string, string>;
 }
 
 /** The guests and files that the cluster has already. */
@@ -49,7 +51,12 @@ const LEFT_BEHIND =
 export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan {
   const vmids = new Set(taken.vmids);
   const moves: { from: string; to: string }[] = [];
+  const announced = new Map<string, string>();
   const sentences: string[] = [];
+  const announce = (path: string, sentence: string): void => {
+    announced.set(path, sentence);
+    sentences.push(sentence);
+  };
   const own = paths.filter((path) => !LEFT_BEHIND.test(path));
   const guests = own.flatMap((path) => {
     const vmid = guestOfPath(path);
@@ -61,7 +68,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
   for (const { path, vmid } of keeping) {
     vmids.add(vmid);
     moves.push({ from: path, to: path });
-    sentences.push(`guest ${vmid} is imported`);
+    announce(path, `guest ${vmid} is imported`);
   }
   for (const { path, vmid } of guests.filter((one) => !keeping.includes(one))) {
     const inRange = nextNumber(taken.numbers, vmids);
@@ -75,7 +82,8 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     vmids.add(free);
     numbers.set(vmid, free);
     moves.push({ from: path, to: path.replace(/[0-9]+\.conf$/, `${free}.conf`) });
-    sentences.push(
+    announce(
+      path,
       `guest ${vmid} is imported as ${free}, because the cluster already has a guest ${vmid}. Its disks keep their names. If both guests use the same storage, back up the guest with vzdump and restore it as ${free} instead`,
     );
   }
@@ -93,7 +101,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     else if (owner === null) moves.push({ from: path, to });
     else moves.unshift({ from: path, to });
   }
-  return { moves, sentences };
+  return { moves, sentences, announced };
 }
 
 /** The paths of all files except the virtual ones. */
@@ -160,11 +168,12 @@ async function arrivalIn(
     ),
   ];
   const numbers = { range, taken: [...taken, ...own] };
-  const { moves, sentences } = planArrival(coming, { vmids, numbers, has: (path) => all.has(path) });
+  const { announced, moves, sentences } = planArrival(coming, { vmids, numbers, has: (path) => all.has(path) });
   const hasGuests = moves.some(({ to }) => guestOfPath(to) !== null);
   const keepsBackups = hasGuests && (await hasRetention(tree));
   return {
     moves,
+    announced,
     keepsBackups,
     sentences: [...staying.values(), ...sentences, ...(keepsBackups ? [BACKUPS_STAY] : [])],
   };
@@ -199,7 +208,7 @@ export const previewArrival = async (
 export async function bringBelongings(self: Node, files: readonly OwnFile[]): Promise<string[]> {
   const paths = files.map(({ path }) => path);
   const guests = { files: files.filter(({ path }) => guestOfPath(path) !== null), numbers: [] };
-  const { keepsBackups, moves, sentences } = await arrivalIn(self, paths, guests);
+  const { announced, keepsBackups, moves, sentences } = await arrivalIn(self, paths, guests);
   let said = [...sentences];
   for (const { from, to } of moves) {
     const former = guestOfPath(from);
@@ -209,7 +218,7 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
         throw new Error('EEXIST');
     } catch (error) {
       const why = errnoOf(error) === 'EEXIST' ? 'the destination path or VMID is now in use' : String(error);
-      said = said.filter((sentence) => !sentence.startsWith(`guest ${former} is imported`));
+      said = said.filter((sentence) => sentence !== announced.get(from));
       said.push(`${from} remains in the backup of the previous /etc/pve: ${why}`);
       continue;
     }

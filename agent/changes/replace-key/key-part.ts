@@ -75,7 +75,7 @@ export class KeyPart implements Part {
     const keys = disk.read();
     if (name === 'accept') {
       const reset = engine.kind() === 'corosync' ? ((await this.#ports.whyRefused?.()) ?? null) : null;
-      if (reset !== null) return { state: 'failed', detail: reset };
+      if (reset !== null) return { state: 'failed', detail: reset, cause: { code: 'sbd' } };
       if (keys.accepted !== digest && keys.sealing !== digest) {
         const key = await tree.read(keyFile(digest));
         if (digestOfKey(key) !== digest) return { state: 'failed', detail: 'the new key in /etc/pve is damaged' };

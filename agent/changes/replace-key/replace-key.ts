@@ -1,12 +1,12 @@
 /** `pvecm rekey`: a rollout that replaces the cluster's key while the cluster runs. */
 import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../core/engine/engine.ts';
+import { rollbackCauseIn } from '../../core/health/older-findings.ts';
 import { errnoOf } from '../../core/tree/file-calls.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import type { DependentAnswer } from '../../core/changes/dependents/change.ts';
-import { isRefusedForSbd } from '../../core/conf/watchdogs/self-fencing.ts';
 import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
@@ -116,7 +116,7 @@ export async function newKeyRollout({ tree, key, present, ...begun }: NewKey): P
 
 /** Tells whether this rollout is a new key that a node has refused, because its sbd is armed. */
 export const isKeyRefusedForSbd = (rollout: Rollout | null): boolean =>
-  rollout?.change.kind === 'key' && isRefusedForSbd(rollout.outcome?.reason ?? '');
+  rollout?.change.kind === 'key' && rollout.outcome !== null && rollbackCauseIn(rollout.outcome).code === 'sbd';
 
 async function encryptedStatus(node: Node): Promise<EngineStatus> {
   const { present, status } = await changeableConf(node);

@@ -2,6 +2,7 @@
  * Shows the pure core a cluster with our agent. It reaches every node through SSH, also its own one. So an action outlives a leader that
  * is killed, and no guest becomes a child of pmxcfs.
  */
+import { withFullStop } from '../../core/typography.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
@@ -14,13 +15,7 @@ import { failureOf } from '../../os/run-program.ts';
 import { within, withinOr } from '../../os/wait.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../core/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok, type Result } from '../../core/result.ts';
-import {
-  sentence,
-  type InquiryReply,
-  type Question,
-  type SeenCluster,
-  type SeenGuest,
-} from '../../core/rolling/facts.ts';
+import { type InquiryReply, type Question, type SeenCluster, type SeenGuest } from '../../core/rolling/facts.ts';
 import type { LeaderPorts } from '../../core/rolling/lead.ts';
 import type { Run } from '../../core/rolling/run.ts';
 import { actByShell, askByShell, isByShell, type Shells } from '../../core/rolling/scripts.ts';
@@ -139,7 +134,7 @@ export class ClusterPorts implements LeaderPorts {
       this.#drop(name);
       if (error instanceof OlderAgent)
         return err(`The agent on ${name} is older and cannot take part: run "pvecm upgrade" first.`);
-      return err(sentence(`${name} is not reporting its state: ${messageOf(error)}`));
+      return err(withFullStop(`${name} is not reporting its state: ${messageOf(error)}`));
     }
   }
 
@@ -149,7 +144,7 @@ export class ClusterPorts implements LeaderPorts {
       try {
         return ok(await within((await this.#part(name)).calls.lookAtHa(), LOOK_MS, 'no response'));
       } catch (error) {
-        failure ??= sentence(`The state of HA is unknown on ${name}: ${messageOf(error)}`);
+        failure ??= withFullStop(`The state of HA is unknown on ${name}: ${messageOf(error)}`);
       }
     return failure === null ? null : err(failure);
   }

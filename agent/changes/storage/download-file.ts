@@ -135,7 +135,8 @@ async function* chunksOf(response: IncomingMessage, settings: HttpSettings): Asy
     }
   } catch (error) {
     throwIfCancelled(settings.signal);
-    const why = messageOf(error).replace(/^aborted$/, 'closed by the server');
+    const toolError = messageOf(error);
+    const why = toolError === 'aborted' ? 'closed by the server' : toolError;
     throw new Error(`the connection broke after ${inUnits(size)}: ${why}. Nothing was stored`, { cause: error });
   }
 }

@@ -73,16 +73,17 @@ async function ask(url: URL, settings: HttpSettings): Promise<IncomingMessage> {
     return response;
   } catch (error) {
     throwIfCancelled(signal);
-    const why = error instanceof AggregateError ? messageOf(error.errors[0]) : messageOf(error);
+    const toolError = error instanceof AggregateError ? messageOf(error.errors[0]) : messageOf(error);
     const way = proxy === null ? '' : ' through the proxy in datacenter.cfg';
-    throw new Error(`${shownUrl(url)} cannot be reached${way}: ${forPeople(why)}`, {
+    throw new Error(`${shownUrl(url)} cannot be reached${way}: ${forPeople(toolError)}`, {
       cause: error,
     });
   }
 }
 
 /** Node's messages have the proxy's password, and advice for programmers. */
-const forPeople = (why: string): string => why.replace(/\/\/[^/@\s]*@/g, '//').replace(/; if the root CA .*/, '');
+const forPeople = (toolError: string): string =>
+  toolError.replace(/\/\/[^/@\s]*@/g, '//').replace(/; if the root CA .*/, '');
 
 const silence = (ms: number): string => `no data received for ${ms / 1000} s`;
 

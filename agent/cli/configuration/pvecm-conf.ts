@@ -17,6 +17,7 @@ import { versionOf } from '../../core/conf/read-model.ts';
 import { describeLosses, type Loss } from '../../core/health/baseline/compare.ts';
 import { quote } from '../../core/shell-word.ts';
 import { messageOf } from '../../core/result.ts';
+import { capitalize, withoutFullStop } from '../../core/typography.ts';
 import { allFacts, unreadRecords } from '../../rollout/store.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
@@ -164,7 +165,7 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
     context.exitCode = 1;
     if (process.stdin.isTTY !== true)
       return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
-    if (!(await agreed(`Apply this change? ${capital(WORDS_OF[plan.method])}.`)))
+    if (!(await agreed(`Apply this change? ${capitalize(WORDS_OF[plan.method])}.`)))
       return print('Nothing was changed.\n');
     context.exitCode = 0;
     // The question may have been open for a long time.
@@ -215,7 +216,10 @@ async function confirmOrRollBack(
   if (options.yes !== true) throw new Error(`${kept.message}${overrideHint(losses, 'pvecm conf confirm')}`);
   const reason = `the health check found unexpected problems: ${describeLosses(losses)}`;
   // Without quorum nobody can ask for the rollback.
-  const { words } = await rollBackApply(node, authorOf(node), reason.slice(0, -1)).catch(() => ({
+  const { words } = await rollBackApply(node, authorOf(node), {
+    reason: withoutFullStop(reason),
+    cause: { code: 'other' },
+  }).catch(() => ({
     words: 'Each node rolls back automatically when the confirmation period ends; see "pvecm status".',
   }));
   throw new Error(
@@ -247,8 +251,6 @@ const overrideHint = (losses: readonly Loss[], command: string): string =>
   losses.every(({ canOverride }) => canOverride)
     ? ` To keep the change anyway, run ${command} with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}`
     : '';
-
-const capital = (words: string): string => words.slice(0, 1).toUpperCase() + words.slice(1);
 
 /** The file of an earlier version, as a change to the present one. */
 async function earlierFile(node: Node, version: string): Promise<PlanRequest> {

@@ -41,6 +41,7 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
     name: name ?? addresses[0]?.address ?? `node ${nodeId}`,
   }));
   const self = localNode(nodes, node.hostname, new Set(localAddresses()))?.nodeId ?? state.status.localNode;
+  const refusing = new Set<string>();
   const asked = await Promise.all(
     members.map(async (member) => {
       const { name } = member;
@@ -52,7 +53,7 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
         mayHaveLinkDown: true,
       };
       const isSelf = member.nodeId === self;
-      const told = await (isSelf ? askSelf(subject) : askOther(node, subject));
+      const told = await (isSelf ? askSelf(subject) : askOther(node, subject, () => refusing.add(name)));
       if (!told.ok) return { name, reason: told.error };
       const report = isSelf ? own : reportIn(told.value);
       return {
@@ -67,9 +68,7 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
   const local = examined.find(({ report }) => report === own);
   const hosts = [...examined, ...(local ? [] : [{ id: '', observation: observeAgent(own, 0) }])];
   // This command logs in as the nodes do, so a refusal here is one for all of them.
-  const refused = asked.flatMap(({ name, reason }) =>
-    reason?.includes('pvecm updatecerts') ? withEntry(loginsRefused(name)) : [],
-  );
+  const refused = asked.flatMap(({ name }) => (refusing.has(name) ? withEntry(loginsRefused(name)) : []));
   const checkup = withFindings(checkUp({ hosts: hosts.map((host) => ({ ...host, isLive: true })) }, asked), refused);
   const reported = assessReports([own, ...examined.flatMap(({ report }) => (report === own ? [] : (report ?? [])))]);
   const hasHa = local?.observation.pacemaker.state === 'known' && local.observation.treeHang?.state !== 'known';
@@ -126,11 +125,12 @@ const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
     listQuestions(subject),
   );
 
-async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
+async function askOther(self: Node, subject: Subject, onKeyRefused: () => void): Promise<Result<NodeAnswers, string>> {
   if (self.ssh === null)
     return err('the nodes of a test lab that runs without root privileges cannot connect to each other over SSH');
   const open = (script: string): Promise<OpenScript> =>
     new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
+      if (error instanceof Unreachable && error.isKeyRefused) onKeyRefused();
       throw error instanceof Unreachable ? new Error(error.reason) : error;
     });
   return askNode(open, listQuestions(subject), [REPORT]);

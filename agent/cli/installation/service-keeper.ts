@@ -39,7 +39,7 @@ export class ServiceKeeper {
   #reason: string | null = null;
   /** Why there is no command to run, although the service is wanted. */
   #idle: string | null = null;
-  #lastErrors = '';
+  #stderr = '';
   #lastExit: number | null = null;
 
   /**
@@ -96,7 +96,7 @@ export class ServiceKeeper {
       next = this.#command(this.#lastExit);
     } catch (error) {
       // Preparing a start may write to a disk that is full. That must not end the supervisor and its other services.
-      [this.#idle, this.#lastErrors] = [null, ''];
+      [this.#idle, this.#stderr] = [null, ''];
       return this.#ended(`could not be started: ${messageOf(error)}`);
     }
     this.#lastExit = null;
@@ -104,10 +104,10 @@ export class ServiceKeeper {
     if (next.kind === 'idle') return;
     const [program = '', ...args] = next.command;
     const child = spawn(program, args, { stdio: ['ignore', 'inherit', 'pipe'] });
-    this.#lastErrors = '';
+    this.#stderr = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       process.stderr.write(text);
-      this.#lastErrors = (this.#lastErrors + text).slice(-2000);
+      this.#stderr = (this.#stderr + text).slice(-2000);
     });
     const exited = new Promise<void>((resolve) => {
       let over = false;
@@ -133,7 +133,7 @@ export class ServiceKeeper {
     const ranMs = this.#child === null ? 0 : monotonicMs() - this.#child.startedMs;
     this.#child = null;
     if (!this.#wanted) return;
-    const message = this.#lastErrors.trim().split('\n').at(-1) ?? '';
+    const message = this.#stderr.trim().split('\n').at(-1) ?? '';
     this.#reason = message === '' ? how : `${how}: ${message}`;
     if (ranMs >= this.#times.healthyAfterMs) this.#delayMs = this.#times.firstDelayMs;
     this.#log('error', `${this.name} ${this.#reason}; restarting it in ${this.#delayMs / 1000} s`);

@@ -26,6 +26,7 @@ export interface StoppingDaemons {
   readonly running: readonly string[];
   /** A sentence when placement groups are not clean, though Ceph allows the stop. */
   readonly degraded: string | null;
+  readonly uncleanGroups: number;
   /** Empty for a node without OSDs. */
   readonly flags: ReturnType<typeof disturbingFlags>;
   readonly errors: ReturnType<typeof readErrors>;
@@ -54,13 +55,14 @@ export const cephMayStop = (shell: RootShell): Promise<CephAnswer<StoppingDaemon
       if (refusal !== null) return { kind: 'no', reason: `Ceph refuses to stop ${names}: ${refusal}.` };
       output.text(`${kind} ok-to-stop`);
     }
-    const { outdated, unclean } = readGroups(output, readOsdMap(maps));
+    const { outdated, unclean, uncleanGroups } = readGroups(output, readOsdMap(maps));
     if (outdated !== null) return { kind: 'unknown', reason: outdated };
     const up = [...upInMaps(maps), ...upInOtherMaps(output, own)];
     return {
       kind: 'yes',
       running: own.filter((name) => up.includes(name)),
       degraded: unclean,
+      uncleanGroups,
       flags: kinds.includes('osd') ? disturbingFlags(readOsdMap(maps)) : [],
       errors: readErrors(output),
     };
@@ -91,8 +93,8 @@ export const cephIsBack = (shell: RootShell, running?: readonly string[]): Promi
     const up = [...upInMaps(output).filter((name) => answering.includes(name)), ...upInOtherMaps(output, expected)];
     const missing = expected.filter((name) => !up.includes(name));
     if (missing.length > 0) return notBack(missing);
-    const { outdated, unclean } = readGroups(output, readOsdMap(output));
-    if (unclean !== null) return { kind: 'no', reason: unclean };
+    const { outdated, unclean, uncleanGroups } = readGroups(output, readOsdMap(output));
+    if (unclean !== null) return { kind: 'no', reason: unclean, uncleanGroups };
     return outdated === null ? { kind: 'yes' } : { kind: 'unknown', reason: outdated };
   });
 

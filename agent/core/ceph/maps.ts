@@ -164,6 +164,8 @@ const NO_OSD = 0x7fffffff;
 export interface Groups {
   /** A sentence on those that are not active+clean; null when all are. */
   readonly unclean: string | null;
+  /** Their number, which falls while Ceph recovers. */
+  readonly uncleanGroups: number;
   /** A sentence when the statistics are older than the last start or stop of an OSD; otherwise null. */
   readonly outdated: string | null;
 }
@@ -193,10 +195,7 @@ export function readGroups(output: Output, { osds, pools }: OsdMap): Groups {
       bad.length === 0
         ? null
         : `${bad.length} of ${counted(groups.length, 'placement group')} ${bad.length === 1 ? 'is' : 'are'} not clean: ${states.slice(0, 4).join(', ')}${states.length > 4 ? ', …' : '.'}`,
+    uncleanGroups: bad.length,
     outdated: isFresh ? null : 'The Ceph manager does not have current statistics for all placement groups yet.',
   };
 }
-
-/** The number of groups in the sentence `unclean`; Infinity for any other sentence. It falls while Ceph recovers. */
-export const uncleanIn = (sentence: string): number =>
-  Number(/^(\d+) of \d+ placement/.exec(sentence)?.[1] ?? Infinity);

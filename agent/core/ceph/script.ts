@@ -14,7 +14,7 @@ export type RootShell = (script: string) => Promise<string>;
 export type CephAnswer<Facts = unknown> =
   | { readonly kind: 'none' }
   | ({ readonly kind: 'yes' } & Facts)
-  | { readonly kind: 'no' | 'unknown'; readonly reason: string };
+  | { readonly kind: 'no' | 'unknown'; readonly reason: string; readonly uncleanGroups?: number };
 
 const CALL_S = 10;
 const SCRIPT_S = 25;

@@ -26,7 +26,7 @@ import { exceeded } from './rules/limits.ts';
 import { checkValues } from './rules/values.ts';
 import { describeWeakening } from './weakening.ts';
 
-/** Errors that a reload does not check (seen on running clusters): it accepts the file, and the next start fails. */
+/** Errors that a reload does not check (seen on running clusters): it accepts the file, and the next start fails. Their `why` says so. */
 const TIME_BOMBS = new Set([
   'totem-version',
   'totem-missing',
@@ -81,6 +81,7 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
       fallbacks,
       folder,
       rejectedBy,
+      topic,
       timeBomb = TIME_BOMBS.has(rule),
     }: Mistake): void => {
       const finding: Diagnostic = {
@@ -90,12 +91,12 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
         key: 'key' in at ? at.key : null,
         // Messages quote the file, which may contain characters that change the direction of the text around them.
         message: visibleText(message),
-        // A reload accepts such a file, so the text says when it is rejected.
-        why: visibleText(timeBomb ? why.replace(/rejects the file(?=[.:])/, '$& at startup') : why),
+        why: visibleText(why),
         fix,
         timeBomb: timeBomb && severity === 'error',
         ...(rejectedBy !== undefined && { rejectedBy }),
         ...(folder !== undefined && { folder }),
+        ...(topic !== undefined && { topic }),
       };
       if (fallbacks !== undefined) fallbacksOf.set(finding, fallbacks);
       found.push(finding);

@@ -32,6 +32,10 @@ export interface PlannedChange {
   readonly advice: string | null;
   /** The nodes that the change affects; empty for all. */
   readonly nodeIds: readonly number[];
+  /** The changes of a series differ only in their node. `version` is that of config_version. */
+  readonly series?: string;
+  /** Its advice is only for a person who reloads the file once. */
+  readonly needsSecondReload?: true;
   /** Its place in the new file. */
   readonly at: Range;
 }
@@ -40,6 +44,7 @@ interface Outcome {
   readonly effect: Effect;
   readonly reload: Reload;
   readonly advice?: string;
+  readonly needsSecondReload?: true;
 }
 
 const NONE: Outcome = { effect: 'none', reload: 'takes' };
@@ -64,6 +69,12 @@ export function plannedChanges(before: string, after: string, dialect: Dialect =
   return [...planned];
 }
 
+function findSeries(change: Change): string | null {
+  if (change.kind === 'value') return isKeyOf(change, 'totem', 'config_version') ? 'version' : null;
+  if (change.kind !== 'address') return change.kind;
+  return `address ${change.link} ${change.before === null ? 'added' : change.after === null ? 'removed' : 'changed'}`;
+}
+
 function planChanges(documents: Edit, dialect: Dialect): PlannedChange[] {
   const { changes } = documents;
   const outcomes = changes.map((change) => (dialect === 'bundled' ? bundledOutcome : outcomeOf)(change, documents));
@@ -71,6 +82,7 @@ function planChanges(documents: Edit, dialect: Dialect): PlannedChange[] {
   const restartsTogether = outcomes.includes(QDEVICE) && outcomes.some(({ effect }) => effect === 'rolling-restart');
   const planned = changes.map((change, index): PlannedChange => {
     const own = outcomes[index] ?? NONE;
+    const series = findSeries(change);
     const outcome = restartsTogether && own === QDEVICE ? { ...own, effect: WHOLE.effect } : own;
     return {
       sentence: sentenceOf(change, { document: documents.after, dialect }),
@@ -78,6 +90,8 @@ function planChanges(documents: Edit, dialect: Dialect): PlannedChange[] {
       reload: outcome.reload,
       advice: outcome.advice ?? null,
       nodeIds: 'node' in change && change.node.nodeId !== null ? [change.node.nodeId] : [],
+      ...(series !== null && { series }),
+      ...(outcome.needsSecondReload && { needsSecondReload: true }),
       at: change.at,
     };
   });
@@ -221,7 +235,7 @@ function interfaceOutcome(change: ValueChange, { before, after }: Documents): Ou
   }
 }
 
-export const SECOND_RELOAD = 'If you install the file manually, run "corosync-cfgtool -R" twice.';
+const SECOND_RELOAD = 'If you install the file manually, run "corosync-cfgtool -R" twice.';
 
 /**
  * A reload derives knet's ping timers from the token that ran before it, so they lag one reload behind (measured on 3.1.7).
@@ -241,6 +255,7 @@ function tokenOutcome({ before, after }: Documents): Outcome {
       return {
         ...LIVE,
         advice: `Corosync up to 3.1.10 keeps the ping timers derived from the old token timeout until its next reload or restart: ${stale.join(', ')}. ${SECOND_RELOAD}`,
+        needsSecondReload: true,
       };
   }
   return LIVE;
@@ -348,7 +363,7 @@ const WHO_RESTARTS: Readonly<Record<Effect, string>> = {
  */
 export function reloadFindings(running: string, text: string, dialect: Dialect = 'corosync3'): Diagnostic[] {
   return plannedChanges(running, text, dialect).flatMap((change): Diagnostic[] => {
-    const { sentence, effect, reload, advice, at } = change;
+    const { sentence, effect, reload, advice, at, series } = change;
     const rest = advice === null ? '' : ` ${advice}`;
     const made = (rule: string, message: string, why: string): Diagnostic => ({
       rule,
@@ -359,6 +374,8 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
       fix: null,
       key: null,
       timeBomb: false,
+      ...(advice !== null && { advice }),
+      ...(series === 'node-renumbered' && rule !== 'needs-restart' && { topic: 'nodeid' }),
     });
     switch (reload) {
       case 'takes':

@@ -3,6 +3,7 @@ import { withFullStop } from '../typography.ts';
 import { findEngineErrors, findNewError } from './diagnose.ts';
 import { applyEdits, withoutVersion } from './edits.ts';
 import type { ConfFacts } from './facts.ts';
+import { objectionText } from './objection.ts';
 import { listRefusals } from './refusals/refusals.ts';
 import type { Diagnostic } from './rules/report.ts';
 import { parse, parseUncached } from './syntax.ts';
@@ -17,7 +18,8 @@ function prepareRefusals(text: string, facts: ConfFacts): (fixed: string) => str
   return (fixed) => {
     const refusals = withoutVersion(fixed) === withoutVersion(running) ? [] : listRefusals(running, fixed, facts);
     // A refusal without a cause, such as an offline node, holds for every edit.
-    return refusals.find(({ causes, rule }) => causes.length > 0 && !known.has(rule))?.reason ?? null;
+    const fresh = refusals.find(({ causes, rule }) => causes.length > 0 && !known.has(rule));
+    return fresh === undefined ? null : objectionText(fresh);
   };
 }
 

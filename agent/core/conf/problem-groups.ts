@@ -2,7 +2,9 @@
 import { listed } from './named-node.ts';
 import type { Diagnostic, Fix } from './rules/report.ts';
 
-type Problem = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why'> & { readonly fix?: Fix | null };
+type Problem = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why' | 'topic'> & {
+  readonly fix?: Fix | null;
+};
 
 export interface ProblemGroup<T extends Problem> {
   /** The most severe problem. Its `why` explains the group. */
@@ -15,27 +17,17 @@ export interface ProblemGroup<T extends Problem> {
   readonly members: readonly T[];
 }
 
-/** The two sentences differ only in numbers, addresses and one name. */
-export function areAlike(a: string, b: string): boolean {
-  const others = b.split(' ');
-  const words = a.split(' ');
-  const isOtherName = (word: string, index: number): boolean =>
-    word !== others[index] && !(/\d/.test(word) && /\d/.test(others[index] ?? ''));
-  return words.length === others.length && words.filter(isOtherName).length <= 1;
-}
-
 /** These rules all report the time until a new membership forms. */
-const isAboutStall = ({ message, rule }: Problem): boolean =>
-  rule === 'proxmox-recovery-time' || rule === 'worse-outage' || (rule === 'watchdog' && message.includes(' stall '));
+const isAboutStall = ({ rule, topic }: Problem): boolean =>
+  rule === 'proxmox-recovery-time' || rule === 'worse-outage' || topic === 'stall';
 
 /** Several rules report these causes, each in its own words. */
 function findKnownCause(problem: Problem): string | null {
-  const { message, rule } = problem;
+  const { rule, topic } = problem;
   if (isAboutStall(problem) || rule === 'timer-very-long') return 'token';
   if (['crypto-needs-knet', 'links-need-knet', 'transport-not-knet'].includes(rule)) return 'transport';
   if (rule === 'worse-security' || rule === 'no-crypto') return 'encryption';
-  const isRenumbering = rule.startsWith('reload-') && message.startsWith('The nodeid of ');
-  return isRenumbering || rule === 'member-renumbered' || rule === 'nodeid-missing' ? 'nodeid' : null;
+  return topic === 'nodeid' || rule === 'member-renumbered' || rule === 'nodeid-missing' ? 'nodeid' : null;
 }
 
 function shareFix({ fix: a }: Problem, { fix: b }: Problem): boolean {
@@ -51,10 +43,7 @@ const echoes = (error: Problem, other: Problem): boolean =>
   error.severity === 'error' && error.line === other.line && ECHOES.test(other.rule);
 
 function haveOneCause(a: Problem, b: Problem): boolean {
-  if (a.rule === b.rule && a.severity === b.severity && a.why === b.why) {
-    const isRestart = a.rule === 'needs-restart' || a.rule === 'reload-refused';
-    return (isRestart || areAlike(a.message, b.message)) && a.fix?.title === b.fix?.title;
-  }
+  if (a.rule === b.rule && a.severity === b.severity && a.why === b.why) return a.fix?.title === b.fix?.title;
   if (echoes(a, b) || echoes(b, a)) return true;
   return shareFix(a, b) || (findKnownCause(a) !== null && findKnownCause(a) === findKnownCause(b));
 }

@@ -38,7 +38,7 @@ export function whyNotResolvable(name: string): string | null {
 export function whyNotHostName(hostname: string): string | null {
   if (hostname.length > MAX_HOST_NAME)
     return `the host name ${hostname} would have ${hostname.length} characters, and Linux allows ${MAX_HOST_NAME}: choose a shorter name`;
-  return hostname.split('.').every((label) => checkNodeName(label).ok)
+  return hostname.split('.').every((part) => checkNodeName(part).ok)
     ? null
     : `"${hostname}" is not a valid host name: use letters, digits and hyphens, and do not start or end a part with a hyphen`;
 }

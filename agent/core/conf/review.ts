@@ -7,7 +7,7 @@ import { dialectWarning, listProxmoxDoubts, noteKeptDialect } from './dialect.ts
 import { editOf } from './difference.ts';
 import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
-import { plannedChanges, reloadFindings, SECOND_RELOAD, type PlannedChange } from './effects.ts';
+import { plannedChanges, reloadFindings, type PlannedChange } from './effects.ts';
 import { createFixGuard, guardProblems } from './guard-fixes.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
 import { isFileWarning } from './refusals/file-warnings.ts';
@@ -139,8 +139,8 @@ function listChanges(
   const concerns = ({ line, rule }: Diagnostic, changed: number): boolean =>
     line === changed || (RULES_OF_ALL_NODES.has(rule) && kindAt(line) === kindAt(changed));
   return plannedChanges(running, text, facts.dialect)
-    .filter(({ sentence }) => !sentence.startsWith('totem: config_version '))
-    .map((change) => (reloadsTwice && change.advice?.endsWith(SECOND_RELOAD) ? { ...change, advice: null } : change))
+    .filter(({ series }) => series !== 'version')
+    .map((change) => (reloadsTwice && change.needsSecondReload ? { ...change, advice: null } : change))
     .map((change): ReviewedChange => {
       const own = problems.filter((problem) => concerns(problem, change.at.line));
       // The advice of such a change tells how to make it, which would contradict the problem.

@@ -66,7 +66,7 @@ function checkLabel(name: string, what: string): Result<null, string> {
 
 /** A node's address as it is written into the nodelist: an IPv4 or IPv6 address or a host name, and nothing else. */
 export function checkNodeAddress(address: string): Result<null, string> {
-  const isName = address.length <= 253 && address.split('.').every((label) => LABEL.test(label));
+  const isName = address.length <= 253 && address.split('.').every((part) => LABEL.test(part));
   const isNumber = /^[0-9.]+$/.test(address);
   const isIpv4 = /^(?:(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(?:\.(?!$)|$)){4}$/.test(address);
   if (!isIpv4 && !isIpv6(address) && (isNumber || !isName)) {

@@ -99,6 +99,8 @@ export interface GroupEngine extends Engine {
    * (measured). Returns a sentence for each difference.
    */
   readBack(text: string): Promise<readonly string[]>;
+  /** The keys of the file that have another value in the engine. Only Corosync tells. */
+  listUnreadKeys?(text: string): Promise<string[]>;
   /** The counters of the links; null while the engine is down. It has one caller, because each call begins a new peak. */
   readLinks?(): LinkReading | null;
   /** Settings that the running Corosync keeps until it restarts. Null while it does not run; the bundled engine has none. */

@@ -67,11 +67,15 @@ export function findUnloaded(
   return [...found, ...left.map(([key]) => `${key} is still set`)];
 }
 
+const listCompared = (keys: ReadonlyMap<string, string>): [key: string, value: string][] =>
+  [...keys].filter(([key]) => COMPARED.test(key) && !OVERWRITTEN.test(key) && !isIdle(key) && !isOfRing(key, keys));
+
 /** Compares the keys of a file with those of the running Corosync. */
 export const differingSettings = (keys: ReadonlyMap<string, string>, cmap: (key: string) => string | null): string[] =>
-  [...keys].flatMap(([key, value]) =>
-    !COMPARED.test(key) || OVERWRITTEN.test(key) || isIdle(key) || isOfRing(key, keys) ? [] : compare(key, value, cmap),
-  );
+  listCompared(keys).flatMap(([key, value]) => compare(key, value, cmap));
+
+export const listUnreadKeys = (text: string, cmap: (key: string) => string | null): string[] =>
+  listCompared(cmapOf(text)).flatMap(([key, value]) => (compare(key, value, cmap).length > 0 ? key : []));
 
 /**
  * Corosync 2 does not store `ringnumber`, and files the keys of an interface section under that number. `keys` has them as Corosync 3

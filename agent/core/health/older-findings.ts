@@ -2,6 +2,7 @@
  * Turns what other releases send and store into typed findings. Up to 0.4.0 they gave only sentences, so this is the one file that
  * takes sentences of ours apart. Every finding from a report or from a stored health check passes it. Pure.
  */
+import type { RollbackCause } from '../conf/rollback-cause.ts';
 import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
 import { wholeAdvice } from './advice-text.ts';
 import { FAULT_IDS, type FindingId } from './finding-ids.ts';
@@ -171,3 +172,64 @@ export function toStoredFinding(found: Finding): StoredFinding {
     ...(remedy && { advice: { text: remedyText(next), ...(byHand && { byHand }), ...(doNot && { doNot }) } }),
   };
 }
+
+const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancell?ed|^Cancell?ed/;
+const BROKE_RING =
+  /not all nodes were online|did not rejoin the cluster|ring was not whole|did not come back into the ring|[Qq]uorum (?:is|was) lost|ring has lost|left the membership|Corosync (?:does not answer|is not responding)|does not see|has no quorum/;
+const DID_NOT_RUN =
+  /in effect|into effect|take effect|did not report "configuration loaded"|did not load it|did not answer "it runs"|did not take it/;
+/** Ours end with `(line 7)`. Corosync writes `parser error: /etc/corosync/corosync.conf:7: …` (coroparse.c). */
+const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
+
+function readRollbackReason(reason: string): RollbackCause {
+  if (BY_PERSON.test(reason)) return { code: 'person' };
+  if (/^nobody confirmed it in time/i.test(reason)) return { code: 'unconfirmed' };
+  if (/sbd resets a node \d+ s after /.test(reason)) return { code: 'sbd' };
+  const [, ours, line = ours] = LINE.exec(reason) ?? [];
+  if (line !== undefined)
+    return { code: 'other', rejected: { line: Number(line), reason: reason.replace(/ \(line \d+\)/, '') } };
+  const code = BROKE_RING.test(reason) ? 'membership' : DID_NOT_RUN.test(reason) ? 'not-in-effect' : 'other';
+  return { code, keys: reason.match(/\b(?:totem|nodelist|quorum|logging)(?:\.\w+)+/g) ?? [] };
+}
+
+/** Why a change was refused or rolled back, in a record of any release. */
+export function rollbackCauseIn(ended: {
+  readonly cause?: RollbackCause | undefined;
+  readonly reason: string;
+}): RollbackCause {
+  return ended.cause ?? readRollbackReason(ended.reason);
+}
+
+interface Repeat {
+  readonly warning: string;
+  readonly rules: readonly string[];
+}
+
+interface WarningPlan {
+  readonly warnings: readonly string[];
+  readonly findings?: readonly { readonly rule: string; readonly message: string }[];
+  readonly repeats?: readonly Repeat[];
+}
+
+/** The warnings that repeat a finding or the method, in the plan of an apply from any release. */
+export const repeatsIn = ({ findings = [], repeats, warnings }: WarningPlan): readonly Repeat[] =>
+  repeats ??
+  warnings.flatMap((warning) => {
+    const rules = findings.flatMap(({ message, rule }) => (warning.includes(message) ? rule : []));
+    return rules.length > 0 || warning.startsWith('The cluster engine restarts on ') ? { warning, rules } : [];
+  });
+
+/** The nodes that a task `remove-node` of any release removes. The words of an older title stand among them. */
+export const leavingIn = (task: {
+  readonly leaving?: readonly string[] | undefined;
+  readonly title: string;
+}): readonly string[] => task.leaving ?? task.title.split(/[ ,]+/);
+
+/** Older agents word the checks of HA only for the command line. */
+export const withoutFlags = (detail: string): string =>
+  detail
+    .replace(/Add --fence watchdog, which sets it\./, 'Select watchdog fencing, which sets it.')
+    .replace(/ ?Add --fence .*$/s, '')
+    .replace(/(?:: pvecm qdevice setup ADDRESS| with "pvecm qdevice setup ADDRESS"\.)$/, '.')
+    // Earlier agents said this of the nodes that lack it.
+    .replace(/^(It|fence_\w+) is installed on /, '$1 will be installed on ');

@@ -97,7 +97,12 @@ export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): St
   const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
   return [
     ...(after.quorate && survives === 0
-      ? [fact('nodes', `Until ${name} is back, the cluster cannot tolerate another node failure.`)]
+      ? [
+          {
+            ...fact('nodes', `Until ${name} is back, the cluster cannot tolerate another node failure.`),
+            impact: 'redundancy' as const,
+          },
+        ]
       : []),
     ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} already down.`)] : []),
     ...(witnessAway ? [fact('witness', 'The QDevice is not voting.')] : []),

@@ -1,7 +1,8 @@
 /** Compares what runs now with the ledger. Pure. */
 import { describeStoppedResource, findStopped, keyOfWorkload } from '../health/baseline/workloads.ts';
 import { ok, type Result } from '../result.ts';
-import { sentence, type Inquiry, type SeenCluster } from './facts.ts';
+import { withFullStop } from '../typography.ts';
+import { type Inquiry, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
 import { ledgerOf, runningIn, type Running } from './ledger.ts';
 import type { Run } from './run.ts';
@@ -46,7 +47,7 @@ export function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss
     const reason = failure
       ? `Its ${failure.operation} has failed on ${failure.node}: ${failure.reason}`
       : (inHa?.note ?? own);
-    const text = `${stateWords(item, nodes, seen)}${reason ? ` ${sentence(reason)}` : ''}`;
+    const text = `${stateWords(item, nodes, seen)}${reason ? ` ${withFullStop(reason)}` : ''}`;
     return [{ item, text, isPending: inHa !== undefined && !/^(failed|blocked)$/.test(inHa.state) }];
   });
 }
@@ -86,7 +87,7 @@ export function compare(moment: TurnFacts): Step | null {
   );
   const step = pauseFor(moment, losses);
   const busy = step === null ? null : whyHaIsBusy(seen);
-  return busy === null ? step : waitForGate(moment, busy);
+  return busy === null ? step : waitForGate(moment, busy, { topic: 'ha-busy' });
 }
 
 /** Asks which daemons of Ceph are up in the cluster. Only a node that runs Ceph can tell, so it tries each, beginning with `first`. */
@@ -111,5 +112,5 @@ export function cephLosses(run: Run, inquiry: Inquiry, first: string): Result<Lo
 
 export function compareCeph(moment: TurnFacts): Step | null {
   const losses = cephLosses(moment.run, moment.inquiry, moment.turn.node);
-  return losses.ok ? pauseFor(moment, losses.value) : waitForGate(moment, losses.error);
+  return losses.ok ? pauseFor(moment, losses.value) : waitForGate(moment, losses.error, { topic: 'ceph-daemons' });
 }

@@ -40,8 +40,8 @@ export function differences(run: Run, inquiry: Inquiry): Pick<Run, 'ledger' | 'n
     ...(mayAsk ? oldReplicas(run, inquiry) : []),
   ];
   const strays = straysIn(run, seen);
-  const moved = strays.flatMap(({ home, name, node }) => {
-    const isTold = run.notes.some((note) => note.startsWith(`${name} stays on ${node}`));
+  const moved = strays.flatMap(({ home, name, node, vmid }) => {
+    const isTold = (run.staying ?? []).some((guest) => guest.vmid === vmid && guest.node === node);
     return node === home || isTold ? [] : `${name} stays on ${node}.`;
   });
   const notes = [

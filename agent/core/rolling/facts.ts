@@ -6,7 +6,6 @@ import type { Checkup } from '../health/full-check/checkup.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
 import type { NodeWork } from '../may-stop/gates/list.ts';
 import { err, type Result } from '../result.ts';
-import { withoutFullStop } from '../typography.ts';
 import type { StandbyForecast } from './ha-forecast.ts';
 
 export interface SeenNode {
@@ -132,7 +131,8 @@ export interface Replies {
   readonly work: NodeWork;
   /** The daemons of all nodes that are up. Null from a node that has none. */
   readonly 'ceph-daemons': readonly string[] | null;
-  readonly 'ceph-is-back': null;
+  /** Null when it is. Otherwise its daemons run, and its placement groups are recovering. */
+  readonly 'ceph-is-back': { readonly reason: string; readonly uncleanGroups: number } | null;
   /** The guest passes the checks of a migration: disks, devices, bridges, machine type and processor. */
   readonly migration: null;
   readonly software: {
@@ -162,9 +162,6 @@ export const nodeIn = ({ nodes }: Pick<SeenCluster, 'nodes'>, name: string): Res
 
 export const guestName = ({ kind, name, vmid }: Pick<SeenGuest, 'kind' | 'name' | 'vmid'>): string =>
   `${kind === 'vm' ? 'VM' : 'CT'} ${vmid}${name === null ? '' : ` (${name})`}`;
-
-/** Ends a clause of another program with a full stop. */
-export const sentence = (text: string): string => `${withoutFullStop(text.trim())}.`;
 
 /** Looks answers up, and collects the questions that have none. A decision is valid only when no question is open. */
 export class Inquiry {

@@ -19,13 +19,16 @@ export function waitForRest(moment: TurnFacts): Step | null {
   const own = nodeIn(seen, turn.node);
   const guests = seen.guests.filter(({ node }) => node === turn.node);
   const unknown = guests.find(({ state }) => state === 'unknown');
-  if (unknown !== undefined) return waitForGate(moment, `It is unknown whether ${guestName(unknown)} is running.`);
+  if (unknown !== undefined)
+    return waitForGate(moment, `It is unknown whether ${guestName(unknown)} is running.`, {
+      topic: `guest-unknown ${unknown.vmid}`,
+    });
   // A gate of may-stop tells of a stale lock.
   const busy = guests.find((guest) => guest.busyWith !== null && whyLockIsStale(moment, guest) === null);
   if (busy !== undefined) return waitForGuest(moment, busy);
   if (own.ok && own.value.busyWith !== null) return waitForWork(moment, `${turn.node} is busy: ${own.value.busyWith}.`);
   const haWork = whyHaIsBusy(seen);
-  return haWork === null ? null : waitForGate(moment, haWork);
+  return haWork === null ? null : waitForGate(moment, haWork, { topic: 'ha-busy' });
 }
 
 /** Places all that runs on the node now. Returns a step when something has no place. */
@@ -33,7 +36,7 @@ export function placeAnew(moment: TurnFacts): Step | Placement[] {
   const { inquiry, run, turn } = moment;
   const planned = run.nodes.find(({ name }) => name === turn.node)?.guests ?? [];
   const { guests, stuck, unknown } = placesOn(inquiry, turn.node, run, planned);
-  if (unknown !== null) return waitForGate(moment, unknown);
+  if (unknown !== null) return waitForGate(moment, unknown, { topic: 'forecast' });
   const open = stuck.filter(({ chosen }) => chosen === null);
   if (open.length === 0)
     return [...turn.guests.filter(({ vmid }) => !guests.some((one) => one.vmid === vmid)), ...guests];

@@ -3,7 +3,8 @@
  * and the app can both run it.
  */
 import { err, messageOf } from '../result.ts';
-import { Inquiry, keyOf, sentence, type InquiryReply, type Question, type SeenCluster } from './facts.ts';
+import { withFullStop } from '../typography.ts';
+import { Inquiry, keyOf, type InquiryReply, type Question, type SeenCluster } from './facts.ts';
 import { nextStep, showsCrash, stepBeside } from './next-step.ts';
 import { planRun, type RollingPlan, type RollingRequest } from './plan.ts';
 import { isUnderWay, type Run } from './run.ts';
@@ -40,7 +41,7 @@ async function withAnswers(
     for (let question = left.shift(); question !== undefined; question = left.shift())
       answers.set(
         keyOf(question),
-        await observer.ask(question).catch((error: unknown) => err(sentence(messageOf(error)))),
+        await observer.ask(question).catch((error: unknown) => err(withFullStop(messageOf(error)))),
       );
   };
   await Promise.all(Array.from({ length: QUESTIONS_AT_ONCE }, askOn));

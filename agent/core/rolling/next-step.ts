@@ -2,7 +2,6 @@
  * Decides the next step of a run from its record and from what is seen now. A leader keeps no other state, so any leader can go on at
  * any point. Pure.
  */
-import { uncleanIn } from '../ceph/maps.ts';
 import { cephDaemons, compare } from './comparison.ts';
 import { watchNodes } from './crashes.ts';
 import { differences } from './differences.ts';
@@ -135,7 +134,7 @@ function waitForCluster(moment: TurnFacts): Step | null {
   const start = turn.phase === 'check' ? null : startServices(moment);
   if (start !== null) return start;
   const obstacle = clusterObstacles(seen)[0] ?? stopFindings(seen, turn.node).against[0]?.message;
-  if (obstacle !== undefined) return waitForGate(moment, obstacle);
+  if (obstacle !== undefined) return waitForGate(moment, obstacle, { topic: 'obstacle' });
   return compare(moment) ?? waitForFaults(moment, faultsIn(seen));
 }
 
@@ -147,14 +146,14 @@ function beginToEmpty(moment: TurnFacts, change: Partial<Turn>): Step {
   const { inquiry, run, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node });
   const up = work.ok && work.value.ceph?.kind === 'yes' ? cephDaemons(inquiry, turn.node) : null;
-  if (up?.ok === false) return waitForGate(moment, up.error);
+  if (up?.ok === false) return waitForGate(moment, up.error, { topic: 'ceph-daemons' });
   const items = (up?.value ?? []).map((id): Running => ({ kind: 'ceph', id, name: `Ceph's ${id}`, nodes: [] }));
   return goOn({ ...moment, run: withRunning(run, items) }, { ...change, phase: 'empty' });
 }
 
 /** An update is alive while it prints lines. */
 const waitForUpdate = (moment: TurnFacts, lines = 0): Step =>
-  waitForGate(moment, `${moment.turn.node} is installing updates.`, { progress: lines });
+  waitForGate(moment, `${moment.turn.node} is installing updates.`, { progress: lines, topic: 'updating' });
 
 const updateFailure = (node: string, reason: string | null): string =>
   `The update of ${node} failed. ${reason ?? ''}`.trim();
@@ -171,7 +170,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const gate = waitForCluster(moment) ?? waitForRest(moment) ?? waitForGates(moment);
     if (gate !== null) return gate;
     const software = run.kind === 'update' ? inquiry.ask({ kind: 'software', node }) : null;
-    if (software?.ok === false) return waitForGate(moment, software.error);
+    if (software?.ok === false) return waitForGate(moment, software.error, { topic: 'software' });
     const { byHand: updateByHand = null, names = [], refusal = null, waiting = null } = software?.value ?? {};
     const installs = software !== null && updateByHand === null;
     if (installs && !turn.isRefreshed) return refresh(moment);
@@ -204,7 +203,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const { node } = turn;
     const id = updateId(run, turn);
     const update = inquiry.ask({ kind: 'update', node, id });
-    if (!update.ok) return waitForGate(moment, update.error);
+    if (!update.ok) return waitForGate(moment, update.error, { topic: 'update-state' });
     const { lines, reason, state } = update.value;
     if (state === 'running') return waitForUpdate(moment, lines);
     if (state === 'done') return toReboot(moment);
@@ -221,7 +220,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const { seen, turn } = moment;
     const { node } = turn;
     const own = nodeIn(seen, node);
-    if (!own.ok) return waitForGate(moment, own.error);
+    if (!own.ok) return waitForGate(moment, own.error, { topic: 'node-state' });
     const { boot, rebootByHand } = own.value;
     if (boot !== turn.boot) return goOn(moment, { phase: 'return' });
     const gate = prepare(moment);
@@ -239,11 +238,12 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const absence = whyAbsent(seen, node);
     const gate =
       startServices(moment) ??
-      (absence === null ? waitForFaults(moment, faultsIn(seen)) : waitForGate(moment, absence));
+      (absence === null ? waitForFaults(moment, faultsIn(seen)) : waitForGate(moment, absence, { topic: 'absence' }));
     if (gate !== null) return gate;
     const ceph = daemons.length === 0 ? null : inquiry.ask({ kind: 'ceph-is-back', node, daemons });
-    if (ceph?.ok !== false) return goOn(moment, { phase: 'home' });
-    return waitForGate(moment, ceph.error, { topic: 'ceph', progress: -uncleanIn(ceph.error) });
+    if (ceph?.ok === false) return waitForGate(moment, ceph.error, { topic: 'ceph' });
+    if (!ceph?.value) return goOn(moment, { phase: 'home' });
+    return waitForGate(moment, ceph.value.reason, { topic: 'ceph', progress: -ceph.value.uncleanGroups });
   },
 
   home: restore,
@@ -255,9 +255,10 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const gate = compare(moment) ?? (turn.isSkipped ? endTurn(moment) : copies());
     if (gate !== null) return gate;
     const checkup = inquiry.ask({ kind: 'checkup', node: turn.node });
-    if (!checkup.ok) return waitForGate(moment, checkup.error);
+    if (!checkup.ok) return waitForGate(moment, checkup.error, { topic: 'checkup' });
     const [silent] = checkup.value.silent;
-    if (silent !== undefined) return waitForGate(moment, `The health check got no response from ${silent.name}.`);
+    if (silent !== undefined)
+      return waitForGate(moment, `The health check got no response from ${silent.name}.`, { topic: 'checkup-silent' });
     return waitForFaults(moment, faultsOfCheckup(checkup.value), { patienceS: CHECKUP_PATIENCE_S }) ?? endTurn(moment);
   },
 };
@@ -274,7 +275,7 @@ function toReboot(moment: TurnFacts): Step {
   const gate = isPersons ? prepare(moment) : null;
   if (gate !== null) return gate;
   const own = nodeIn(seen, turn.node);
-  if (!own.ok) return waitForGate(moment, own.error);
+  if (!own.ok) return waitForGate(moment, own.error, { topic: 'node-state' });
   const next = {
     ...turn,
     phase: 'reboot',
@@ -296,7 +297,7 @@ function leave(moment: TurnFacts): Step {
   const notes: string[] = [];
   if (phase === 'update' && !run.abort?.givenUp && (own.ok || awaitsNode(moment))) {
     const update = inquiry.ask({ kind: 'update', node, id: updateId(run, turn) });
-    if (!update.ok) return waitForGate(moment, update.error);
+    if (!update.ok) return waitForGate(moment, update.error, { topic: 'update-state' });
     if (update.value.state === 'running') return waitForUpdate(moment, update.value.lines);
     // The guests come home to a node whose packages may be half installed.
     if (update.value.state === 'failed') notes.push(updateFailure(node, update.value.reason));

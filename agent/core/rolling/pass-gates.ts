@@ -37,7 +37,7 @@ function waitFor(moment: TurnFacts, found: readonly GateFinding[]): Step | null 
 export function waitForGates(moment: TurnFacts, before?: 'update'): Step | null {
   const { inquiry, run, seen, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node, ...(before && { before }) });
-  if (!work.ok) return waitForGate(moment, work.error);
+  if (!work.ok) return waitForGate(moment, work.error, { topic: 'work' });
   const willUpdate = run.kind === 'update' && turn.phase !== 'reboot';
   const found = findingsOf(seen, turn.node, work.value).filter((one) => !willUpdate || one.isMendedByUpdate !== true);
   return (before ? null : compareCeph(moment)) ?? waitFor(moment, unaccepted(moment, found));
@@ -55,7 +55,7 @@ export function withGaps(moment: TurnFacts): TurnFacts {
 export function waitForCopies(moment: TurnFacts): Step | null {
   const { inquiry, run, seen, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node });
-  if (!work.ok) return run.abort === null ? waitForGate(moment, work.error) : null;
+  if (!work.ok) return run.abort === null ? waitForGate(moment, work.error, { topic: 'work' }) : null;
   const found = unaccepted(
     moment,
     findingsOf(seen, turn.node, work.value, (gate) => gate.guardsCopies === true),

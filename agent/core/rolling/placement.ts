@@ -2,7 +2,8 @@
 import { listed } from '../conf/named-node.ts';
 import type { NodeRoom } from '../may-stop/facts.ts';
 import { err, type Result } from '../result.ts';
-import { guestName, nodeIn, sentence, type Inquiry, type SeenCluster, type SeenGuest } from './facts.ts';
+import { withFullStop } from '../typography.ts';
+import { guestName, nodeIn, type Inquiry, type SeenCluster, type SeenGuest } from './facts.ts';
 import { effectWords, isBeyondChoice, isHarmless, type HaEffect } from './ha-forecast.ts';
 import { findTargets } from './targets.ts';
 
@@ -145,7 +146,7 @@ function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQue
 /** Why the guest would not start on its node; null when it would. */
 export function whyNoStart(inquiry: Inquiry, { node, vmid }: Pick<SeenGuest, 'node' | 'vmid'>): string | null {
   const checked = inquiry.ask({ kind: 'start', node, vmid });
-  return checked.ok ? null : `The guest would not start again on ${node}: ${sentence(checked.error)}`;
+  return checked.ok ? null : `The guest would not start again on ${node}: ${withFullStop(checked.error)}`;
 }
 
 /** A guest that needs another one cannot migrate while that one is shut down. */

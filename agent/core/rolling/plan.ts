@@ -5,7 +5,8 @@
 import { adviseOnReturn } from '../health/faults/return-advice.ts';
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import { guestName, nodeIn, sentence, type Inquiry, type SeenCluster } from './facts.ts';
+import { capitalize, withFullStop } from '../typography.ts';
+import { guestName, nodeIn, type Inquiry, type SeenCluster } from './facts.ts';
 import { planGates } from './gate-findings.ts';
 import { clusterObstacles, faultsIn, faultsOfCheckup, stopFindings, type Fault } from './gates.ts';
 import { ALL, placesOn, runningOn, type Choices, type NodePlaces, type Stuck } from './placement.ts';
@@ -102,7 +103,7 @@ function orderOf(seen: SeenCluster, request: RollingRequest): Record<'mistakes' 
     ...new Set(
       words.flatMap((word) => {
         const found = nodeNamed(members, word);
-        if (!found.ok) mistakes.push(`N${found.error.slice(1)}`);
+        if (!found.ok) mistakes.push(capitalize(found.error));
         return found.ok ? found.value.name : [];
       }),
     ),
@@ -142,7 +143,7 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   const gates = planGates(inquiry, name, request.kind === 'update');
   const stop = stopFindings(seen, name);
   const notes = [
-    ...stop.notes.map(({ message }) => (message.startsWith(`Until ${name} is back,`) ? FRAGILE : message)),
+    ...stop.notes.map(({ id, impact, message }) => (id === 'nodes' && impact === 'redundancy' ? FRAGILE : message)),
     ...gates.notes,
   ];
   const obstacles = stop.against.map(({ id, message }) =>
@@ -154,7 +155,7 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   // The way home needs the same disks, discs and bridges as a start.
   for (const guest of guests.filter(({ way }) => way === 'live')) {
     const start = inquiry.ask({ kind: 'start', node: name, vmid: guest.vmid });
-    if (!start.ok) notes.push(`${guest.name} may be unable to migrate back: ${sentence(start.error)}`);
+    if (!start.ok) notes.push(`${guest.name} may be unable to migrate back: ${withFullStop(start.error)}`);
   }
   for (const guest of seen.guests.filter(({ node, state }) => node === name && state === 'unknown'))
     obstacles.push(`It is unknown whether ${guestName(guest)} is running on ${name}.`);

@@ -4,7 +4,7 @@ import { CEPH_SCRIPT_MS } from '../ceph/script.ts';
 import { tasksOn } from '../may-stop/gates/proxmox-tasks.ts';
 import { repeatCommand } from '../may-stop/gates/replication.ts';
 import { messageOf } from '../result.ts';
-import { sentence } from './facts.ts';
+import { withFullStop } from '../typography.ts';
 import { lostIn, type Lost } from './ledger.ts';
 import type { Run } from './run.ts';
 import { mendScript, type Shells } from './scripts.ts';
@@ -37,7 +37,7 @@ export async function repair(shells: Pick<Shells, 'nodes' | 'run'>, run: Run | n
       const done = await repairOn(shells, node, lost);
       if (done !== null) return done;
     } catch (error) {
-      reasons.push(`${node}: ${sentence(messageOf(error))}`);
+      reasons.push(`${node}: ${withFullStop(messageOf(error))}`);
     }
   throw new Error(reasons.join(' ') || `${lost.id} was not found on any connected node.`);
 }

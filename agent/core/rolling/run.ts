@@ -100,6 +100,8 @@ export interface Run extends Begun, Choices, Pick<RollingRequest, 'holds' | 'kin
   } | null;
   /** Sentences on all that is not as it was before the run. */
   readonly notes: readonly string[];
+  /** The guests of which a note says why they stay on another node. An older agent leaves it out. */
+  readonly staying?: readonly { readonly vmid: number; readonly node: string }[];
   readonly outcome: { readonly kind: 'done' | 'aborted'; readonly atMs: number } | null;
   /** Missing until the first step, and after an older agent has written the record. */
   readonly ledger?: Ledger;

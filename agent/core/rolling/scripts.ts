@@ -58,8 +58,10 @@ export async function askByShell(
       return 'reason' in answer ? err(answer.reason) : ok(answer.kind === 'yes' ? answer.up : null);
     }
     case 'ceph-is-back': {
-      const why = cephReason(await cephIsBack(cephShell(shells, node), question.daemons));
-      return why === null ? ok(null) : err(why);
+      const answer = await cephIsBack(cephShell(shells, node), question.daemons);
+      if (!('reason' in answer)) return ok(null);
+      const { reason, uncleanGroups } = answer;
+      return uncleanGroups === undefined ? err(reason) : ok({ reason, uncleanGroups });
     }
     case 'software': {
       const software = readSoftware(await shells.run(node, LOOK_SCRIPT, PACKAGES_MS));

@@ -1,5 +1,6 @@
 /** The steps that a run can decide on, and how each changes its record. Pure. */
-import { sentence, type Inquiry, type Question, type SeenCluster } from './facts.ts';
+import { withFullStop } from '../typography.ts';
+import { type Inquiry, type Question, type SeenCluster } from './facts.ts';
 import type { Fault } from './gates.ts';
 import type { Pause, PauseChoice, Run, Turn } from './run.ts';
 
@@ -84,17 +85,14 @@ const waiting = (run: Run, reason: string, wait: Wait): Step => ({
   wait,
 });
 
-/** A reason may hold a count, a time or an id that changes while nothing gets better. */
-const topicOf = (reason: string): string => reason.replace(/\S*\d\S*/g, '');
-
 const NO_PROGRESS = 'Maintenance is not making progress.';
 
 type WaitDetails = PauseDetails & Partial<Wait> & { readonly patienceS?: number };
 
 /** Waits for a gate. Time never opens one: a wait without progress pauses the run. */
-export function waitForGate(moment: TurnFacts, reason: string, details: WaitDetails = {}): Step {
+export function waitForGate(moment: TurnFacts, reason: string, details: WaitDetails & Pick<Wait, 'topic'>): Step {
   const { run, waitedMs } = moment;
-  const { patienceS = run.patienceS, progress = -Infinity, topic = topicOf(reason) } = details;
+  const { patienceS = run.patienceS, progress = -Infinity, topic } = details;
   const isOverdue = waitedMs({ topic, progress }) >= Math.min(patienceS, run.patienceS) * 1000;
   if (!isOverdue) return waiting(run, reason, { topic, progress });
   return pause(moment, progress === -Infinity ? reason : `${reason} ${NO_PROGRESS}`, { kind: 'overdue', ...details });
@@ -155,7 +153,7 @@ function choicesAfter({ phase }: Turn, action: Action): PauseDetails {
 export function afterFailure(run: Run, action: Action, message: string): Run {
   const { abort, doing, notes, turn } = run;
   if (turn === null || doing === null) return run;
-  const reason = `"${doing}" failed: ${sentence(message)}`;
+  const reason = `"${doing}" failed: ${withFullStop(message)}`;
   if (abort?.givenUp)
     return changed(run, {
       abort: { ...abort, givenUp: [...abort.givenUp, actionKey(action)] },

@@ -123,6 +123,7 @@ export const runSchema = z.object({
   pause: z.nullable(pause),
   abort: z.nullable(z.object({ by: z.string(), waitsForNode: z.boolean(), givenUp: z.nullable(words) })),
   notes: words,
+  staying: z.exactOptional(z.array(z.object({ vmid: z.number(), node: z.string() }))),
   outcome: z.nullable(z.object({ kind: z.enum(['done', 'aborted']), atMs: z.number() })),
   ledger: z.exactOptional(ledger),
 }) satisfies z.ZodMiniType<Run>;

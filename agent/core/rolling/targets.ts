@@ -3,7 +3,8 @@ import { listed } from '../conf/named-node.ts';
 import type { NodeRoom } from '../may-stop/facts.ts';
 import { spread } from '../may-stop/spread.ts';
 import { err, ok, type Result } from '../result.ts';
-import { guestName, nodeIn, sentence, type Inquiry, type SeenGuest } from './facts.ts';
+import { withFullStop } from '../typography.ts';
+import { guestName, nodeIn, type Inquiry, type SeenGuest } from './facts.ts';
 import { choiceFor, type StandbyForecast } from './ha-forecast.ts';
 
 export interface Search {
@@ -57,7 +58,7 @@ function whyNoTarget({ inquiry, node }: Search, guest: SeenGuest, target: string
   if (guest.needsSameProcessor && here.ok && there.ok && here.value.processor !== there.value.processor)
     return `The guest uses the host CPU type, but ${target} has a different CPU.`;
   const checked = inquiry.known({ kind: 'migration', node, vmid: guest.vmid, target });
-  return checked?.ok === false ? sentence(checked.error) : null;
+  return checked?.ok === false ? withFullStop(checked.error) : null;
 }
 
 /** A guest must pass the checks, and gets its memory, on every node that HA may choose. Partners fit together, or not at all. */

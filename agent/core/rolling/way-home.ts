@@ -8,7 +8,7 @@ import { ignoredByHa } from './ledger.ts';
 import { waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { runningOn, type Placement } from './placement.ts';
 import { isByShell } from './scripts.ts';
-import { act, actionKey, goOn, waitForGate, waitForTime, type TurnFacts, type Step } from './steps.ts';
+import { act, actionKey, goOn, waitForGate, waitForTime, write, type Step, type TurnFacts } from './steps.ts';
 
 /** An abort does not wait for a node whose absence has paused the run, unless that is back and only has to finish its boot. */
 export function awaitsNode({ run: { abort }, seen, turn }: TurnFacts): boolean {
@@ -26,7 +26,7 @@ export function startServices(moment: TurnFacts): Step | null {
 }
 
 export const waitForNode = (moment: TurnFacts, absence: string): Step =>
-  startServices(moment) ?? waitForGate(moment, absence);
+  startServices(moment) ?? waitForGate(moment, absence, { topic: 'absence' });
 
 /** Shuts down a guest that the node has started by itself: it was off on purpose, and takes the room of those that come home. */
 function stopSelfStarted(moment: TurnFacts): Step | null {
@@ -75,8 +75,8 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   const { run, seen, turn } = moment;
   const { name, vmid } = place;
   const home = turn.node;
-  const done = (...notes: string[]): Step =>
-    goOn(moment, { guests: turn.guests.filter((one) => one !== place) }, notes);
+  const guests = turn.guests.filter((one) => one !== place);
+  const done = (): Step => goOn(moment, { guests });
   const about = { choices: ['leave'], ids: [String(vmid)] } as const;
   const guest = seen.guests.find((one) => one.vmid === vmid);
   if (guest === undefined) return done();
@@ -84,31 +84,46 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   if (state === 'unknown') {
     const isDead = seen.cluster.nodes.some((one) => one.name === node && one.state === 'absent');
     if (isDead && run.abort !== null) return done();
-    return waitForGate(moment, `It is unknown whether ${name} is running on ${node}.`, about);
+    return waitForGate(moment, `It is unknown whether ${name} is running on ${node}.`, {
+      ...about,
+      topic: `guest-unknown ${vmid}`,
+    });
   }
   // Its node has crashed, and starts it again. A migration now would bring it home switched off.
   const host = nodeIn(seen, node);
-  if (host.ok && host.value.isStarting) return waitForGate(moment, `${node} has not started its guests yet.`, about);
+  if (host.ok && host.value.isStarting)
+    return waitForGate(moment, `${node} has not started its guests yet.`, { ...about, topic: 'starting-guests' });
   const isToBeStarted = state === 'off' && isToStart(moment, place);
   const haWork = whyHaIsBusy(seen);
   if (node === home && !isToBeStarted && haWork === null) return waitForUp(moment, place, guest) ?? done();
   const stale = whyLockIsStale(moment, guest);
-  if (stale !== null) return waitForGate(moment, stale, { ...about, patienceS: 30 });
+  if (stale !== null) return waitForGate(moment, stale, { ...about, patienceS: 30, topic: `stale-lock ${vmid}` });
   if (busyWith !== null) return waitForGuest(moment, guest);
-  if (haWork !== null) return waitForGate(moment, haWork);
+  if (haWork !== null) return waitForGate(moment, haWork, { topic: 'ha-busy' });
   const start = (): Step => act(moment, { kind: 'start', node, vmid }, `Start ${name}`);
   if (node === home) return start();
-  const stays = (note: string): Step => (isToBeStarted ? start() : done(note));
+  const stays = (note: string): Step =>
+    isToBeStarted
+      ? start()
+      : write(run, {
+          turn: { ...turn, guests },
+          notes: [...run.notes, note],
+          staying: [...(run.staying ?? []), { vmid, node }],
+        });
   if (ha !== null && standbyOf(moment).isInForce)
     return stays(`${name} stays on ${node}, because ${home} is in ${nameStandby(moment.seen.cluster)}.`);
   if (ha?.prefers === home && state === 'running')
-    return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, about);
+    return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, { ...about, topic: `ha-return ${vmid}` });
   if (ha !== null && ha.prefers !== null && ha.prefers !== home)
     return stays(`${name} stays on ${node}: its preferred HA node is ${ha.prefers}.`);
   const own = nodeIn(seen, home);
   // A node may have promised its guests more memory than it has, so the part in use counts.
   if (state === 'running' && own.ok && own.value.freeMemory < (memoryUsed ?? memory))
-    return waitForGate(moment, `${home} does not have enough memory for ${name}.`, { ...about, patienceS: 60 });
+    return waitForGate(moment, `${home} does not have enough memory for ${name}.`, {
+      ...about,
+      patienceS: 60,
+      topic: `memory ${vmid}`,
+    });
   return act(moment, { kind: 'migrate', node, vmid, target: home }, `Migrate ${name} back to ${home}`);
 }
 

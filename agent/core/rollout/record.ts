@@ -5,6 +5,7 @@
  */
 import * as z from 'zod/mini';
 import { remembered } from '../conf/remembered.ts';
+import { storedCause } from '../conf/rollback-cause.ts';
 import { FOLDER } from '../tree/file-calls.ts';
 import { addedBy, confChange, CONF_WORDS, type ConfChange } from './kinds/conf-change.ts';
 import { dissolution, DISSOLUTION_WORDS } from './kinds/dissolution.ts';
@@ -55,6 +56,7 @@ const outcome = z.object({
   /** `refused`: it ended before anything was changed. */
   kind: z.enum(['confirmed', 'reverted', 'refused']),
   reason: z.string(),
+  cause: storedCause,
   /** The person who ended it, or the node whose clock did. */
   by: z.string(),
   atMs: z.number(),
@@ -78,7 +80,7 @@ const rollout = z.object({
   /** The node that may restart now, in a stage with `inTurn`. */
   turn: z.nullable(z.number()),
   /** It is being rolled back, for this reason. */
-  undo: z.nullable(z.object({ by: z.string(), reason: z.string() })),
+  undo: z.nullable(z.object({ by: z.string(), reason: z.string(), cause: storedCause })),
   outcome: z.nullable(outcome),
 });
 
@@ -143,6 +145,7 @@ const answer = z.object({
   /** `back`: it runs what it ran before the rollout. */
   state: z.enum(['done', 'failed', 'back']),
   detail: z.string(),
+  cause: storedCause,
   /** Sentences for the person who confirms the change. */
   warnings: z.optional(z.array(z.string())),
   /** In the stage `check`: for how long sbd will hold up Pacemaker after the restart of Corosync (SBD_DELAY_START). */

@@ -4,6 +4,7 @@
  */
 import { counted } from '../counted.ts';
 import * as z from 'zod/mini';
+import { matchesSearch } from '../search-text.ts';
 
 /** Number of the stored format: raised when an older agent would misread a task. */
 export const TASK_FORMAT = 1;
@@ -43,6 +44,8 @@ const task = z.object({
   /** The result or the reason of a failure, as a sentence; '' when there is none. */
   detail: z.string(),
   steps: z.optional(z.array(step)),
+  /** The nodes that a task `remove-node` removes. Older agents name them only in the title. */
+  leaving: z.optional(z.array(z.string())),
   /** The id of the cluster, in the app's own log, which has the tasks of several. */
   cluster: z.optional(z.string()),
   /** The process that does it (processMark). Only of use on its own node. */
@@ -101,14 +104,12 @@ const OUTCOME_LABELS: Readonly<Partial<Record<TaskOutcome, string>>> = {
 };
 
 export function matching(tasks: readonly Task[], { text = '', beforeMs, sinceMs, most }: TaskQuery): Task[] {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const found = tasks.filter((one) => {
     if (beforeMs !== undefined && one.startedMs >= beforeMs) return false;
     if (sinceMs !== undefined && one.startedMs < sinceMs) return false;
     const { by, detail, from, kind, node, outcome: state, title } = one;
     const result = `${state} ${OUTCOME_LABELS[state] ?? ''}`;
-    const place = [title, by, from ?? '', node, kind, result, detail].join('\n').toLowerCase();
-    return words.every((word) => place.includes(word));
+    return matchesSearch([title, by, from ?? '', node, kind, result, detail].join('\n'), text);
   });
   return found.slice(0, most);
 }

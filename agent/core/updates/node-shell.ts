@@ -131,6 +131,6 @@ export function saidTo(answers: Answers, name: string): Result<{ code: number; t
 /** The lines with which apt marks its errors, or else the last lines. */
 export function errorsIn(output: string): string {
   const lines = [...new Set(output.split('\n').flatMap((line) => line.trim() || []))];
-  const errors = lines.filter((line) => /^(E|Error): |^dpkg: error/.test(line));
-  return (errors.length > 0 ? errors : lines).slice(-3).join(' / ').slice(0, 600).replace(/[.:]$/, '');
+  const marked = lines.filter((line) => /^(E|Error): |^dpkg: error/.test(line));
+  return (marked.length > 0 ? marked : lines).slice(-3).join(' / ').slice(0, 600).replace(/[.:]$/, '');
 }

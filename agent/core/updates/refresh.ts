@@ -30,9 +30,15 @@ export const REFRESH_SCRIPT = scriptOf([{ name: 'refresh', command: REFRESH }], 
 
 const CONFIRM = ' If you expect that, run "apt-get update --allow-releaseinfo-change" there.';
 
+export interface FailedRepository {
+  /** Null when the package manager has not named it. */
+  readonly address: string | null;
+  readonly sentence: string;
+}
+
 export interface Refreshed {
-  /** A sentence for each repository that failed while another answered. */
-  readonly problems: readonly string[];
+  /** The repositories that failed while another answered. */
+  readonly problems: readonly FailedRepository[];
 }
 
 export function readRefresh(stdout: string): Result<Refreshed, string> {
@@ -45,7 +51,10 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   if (manager === '') return failed('this node does not use apt, dnf or zypper');
   if (manager !== 'apt') {
     // dnf ends with 0 when it skips a repository that has skip_if_unavailable.
-    const problems = [...text.matchAll(/^Ignoring repositories: (.*)/gm)].map(([, names]) => `dnf skipped ${names}.`);
+    const problems = [...text.matchAll(/^Ignoring repositories: (.*)/gm)].map(([, names]) => ({
+      address: null,
+      sentence: `dnf skipped ${names}.`,
+    }));
     return code === 0 ? ok({ problems }) : failed(errorsIn(text));
   }
   const trouble = Object.values(APT_TROUBLES).find(([printed]) => printed.test(text));
@@ -54,29 +63,32 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   const fetches = [...text.matchAll(/^(Hit|Get|Ign|Err):(\d+) (\S+) (.*)\n(?: +(.*))?/gm)];
   const last = [...new Map(fetches.map((found) => [found[2], found])).values()];
   const errors = last.filter(([, kind]) => kind === 'Err');
-  const unfetched = errors.map(([, , , address = '', , why = '']) => problemOf(address, why));
+  const unfetched = errors.map(([, , , address = '', , output = '']) => ({
+    address,
+    sentence: problemOf(address, output),
+  }));
   // apt fetches the files of a repository that has changed its label or suite, or is not signed, and rejects it afterwards.
   const rejected = [...text.matchAll(/^E: (?:The r|R)epository '((\S+).*?)' (.*?)\.?$/gm)]
     .filter(([, , address]) => !errors.some((error) => error[3] === address))
-    .map(
-      ([, , address, why = '']) => `apt rejects ${address}, which ${why}.${why.startsWith('changed') ? CONFIRM : ''}`,
-    );
-  const problems = [...new Set([...rejected, ...unfetched])];
+    .map(([, , address = '', output = '']) => ({
+      address,
+      sentence: `apt rejects ${address}, which ${output}.${output.startsWith('changed') ? CONFIRM : ''}`,
+    }));
+  const problems = [...new Map([...rejected, ...unfetched].map((problem) => [problem.sentence, problem])).values()];
   const hasAnswer = last.some(([, kind]) => kind === 'Hit' || kind === 'Get');
   if (!hasAnswer && problems.length > 0)
-    return err(`None of the package lists could be refreshed. ${problems.join(' ')}`);
+    return err(`None of the package lists could be refreshed. ${problems.map(({ sentence }) => sentence).join(' ')}`);
   if (!hasAnswer) return failed(code === 0 ? 'apt has no repository configured' : errorsIn(text));
-  return ok({ problems: code !== 0 && problems.length === 0 ? [`${errorsIn(text)}.`] : problems });
+  return ok({
+    problems: code !== 0 && problems.length === 0 ? [{ address: null, sentence: `${errorsIn(text)}.` }] : problems,
+  });
 }
 
-function problemOf(address: string, why: string): string {
-  const reason = why
-    .replace(/ \[IP: .*/, '')
-    .replace(/\s+/g, ' ')
-    .replace(/\.$/, '');
-  if (!reason.startsWith('401')) return `${address} failed: ${reason}.`;
+function problemOf(address: string, output: string): string {
+  const toolError = withoutFullStop(output.replace(/ \[IP: .*/, '').replace(/\s+/g, ' '));
+  if (!toolError.startsWith('401')) return `${address} failed: ${toolError}.`;
   const remedy = address.includes('//enterprise.proxmox.com/')
     ? 'The repository needs a subscription. Without one, use the no-subscription repository instead.'
     : 'The repository needs a valid login.';
-  return `${address} returned ${reason}, so updates from this repository are not listed. ${remedy}`;
+  return `${address} returned ${toolError}, so updates from this repository are not listed. ${remedy}`;
 }

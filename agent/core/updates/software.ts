@@ -184,4 +184,4 @@ const READERS: Readonly<Record<'dnf' | 'zypper', (text: string) => Waiting['upda
 };
 
 const zypperErrors = (text: string): string =>
-  errorsIn([...text.matchAll(/<message type="error">([^<]*)/g)].map(([, message]) => message).join('\n') || text);
+  errorsIn([...text.matchAll(/<message type="error">([^<]*)/g)].map(([, output]) => output).join('\n') || text);

@@ -28,7 +28,7 @@ import {
 import type { QuorumFlag } from '../../core/quorum/quorum.ts';
 import { type StartupSettings, startupSettings } from '../../core/engine/startup-settings.ts';
 import { Listeners } from '../listeners.ts';
-import { readBackCorosync } from '../../core/engine/read-back.ts';
+import { listUnreadKeys, readBackCorosync } from '../../core/engine/read-back.ts';
 import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { greetCorosync } from './greeting.ts';
@@ -186,6 +186,11 @@ class CorosyncEngine implements GroupEngine {
     this.#refresh();
     const connections = this.#connections;
     return readBackCorosync(text, this.#status, (key) => connections?.configuration.get(key) ?? null);
+  }
+
+  async listUnreadKeys(text: string): Promise<string[]> {
+    const connections = (await this.#answers()) ? this.#connections : null;
+    return connections ? listUnreadKeys(text, (key) => connections.configuration.get(key) ?? null) : [];
   }
 
   /**

@@ -52,7 +52,8 @@ export function containerRunner(host: GuestHost): GuestRunner {
     runProgram(`lxc-${tool}`, ['-P', home, '-n', String(vmid), ...args], { timeoutMs: START_MS }).catch(
       (error: unknown) => {
         // Remove the place in lxc's source code: "lxc-freeze: 202: ../src/lxc/tools/lxc_freeze.c: main: 87 ".
-        throw new Error(messageOf(error).replace(/lxc-\w+: \S+: \S+\.c: \w+: \d+ /, ''), { cause: error });
+        const toolError = messageOf(error);
+        throw new Error(toolError.replace(/lxc-\w+: \S+: \S+\.c: \w+: \d+ /, ''), { cause: error });
       },
     );
   /** A start mounts the images before the container runs. The lock keeps others from unmounting them then. */
@@ -265,7 +266,6 @@ export function causeInLog(text: string): string | null {
   const errors = [...text.matchAll(/^lxc-start \S+ \S+ ERROR\s+(\S+) - \S+:\S+:\d+ - (.+)$/gm)].filter(
     ([line]) => !NO_CAUSE.test(line),
   );
-  const [, , said] =
-    errors.find(([, part, message]) => !SELDOM_CAUSE.test(`${part} ${message}`)) ?? errors.at(-1) ?? [];
+  const [, , said] = errors.find(([, part, output]) => !SELDOM_CAUSE.test(`${part} ${output}`)) ?? errors.at(-1) ?? [];
   return said === undefined ? null : `lxc-start: ${said}`;
 }

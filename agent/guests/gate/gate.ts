@@ -16,6 +16,16 @@ import { holderOf, tryLock, type Unlock } from './process-lock.ts';
 import { PASSED, type Held, type HeldGuest, type HeldNumber, type Intent } from './held-guest.ts';
 import { RULES, waits, whyRefused } from './rules.ts';
 
+/** The wait for another operation has run out. Scripts know the ending of the message from Proxmox VE. */
+export class GuestBusy extends Error {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    super(`${reason} - got timeout`);
+    this.reason = reason;
+  }
+}
+
 export interface Passage extends Intent {
   /** Wait at most so long for the turn; without it, until the person cancels. Milliseconds. */
   readonly waitMs?: number | undefined;
@@ -203,7 +213,7 @@ async function awaitTurn(
       const waitedMs = clock.monotonic() - begunMs;
       const other = holder === null ? '' : ` (${holder})`;
       if (waitedMs >= (passage.waitMs ?? Infinity))
-        throw new Error(`${nameOf(named)} is busy with another operation${other} - got timeout`);
+        throw new GuestBusy(`${nameOf(named)} is busy with another operation${other}`);
       if (step !== null || waitedMs < SILENT_MS) continue;
       const title = `Waiting for another operation on ${nameOf(named)}${other}`;
       step = { id: TURN_STEP, title, command: null, state: 'running', output: [] };

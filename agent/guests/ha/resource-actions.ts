@@ -7,7 +7,7 @@ import { UNWATCHED } from '../../core/procedure.ts';
 import type { SeenState } from '../../core/pacemaker/monitor.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { readStartup } from '../../core/guests/conf/startup.ts';
-import { holdGuest, operationOn, throughGate } from '../gate/gate.ts';
+import { GuestBusy, holdGuest, operationOn, throughGate } from '../gate/gate.ts';
 import { findGuest, nameOf } from '../guest-files.ts';
 import { checkMigration, migrateGuest, migrationTask } from '../migration/migrate-guest.ts';
 import { startGuest } from '../power/start-guest.ts';
@@ -123,9 +123,9 @@ export async function checkHaMove(
     return { reason: null, busyWith: null };
   } catch (error) {
     const busyWith = hasPassed ? null : await operationOn(named);
-    const reason = messageOf(error).replace(/ - got timeout$/, '');
+    if (!(error instanceof GuestBusy)) return { reason: messageOf(error), busyWith };
     // The other operation has ended at this moment.
-    return { reason, busyWith: busyWith ?? (reason === messageOf(error) ? null : 'unknown') };
+    return { reason: error.reason, busyWith: busyWith ?? 'unknown' };
   }
 }
 

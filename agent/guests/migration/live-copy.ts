@@ -83,8 +83,9 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
     await ended;
   } catch (error) {
     if (signal.aborted) throw new Cancelled();
-    if (!/Cannot (recv|write) data|End of file while reading data/.test(messageOf(error))) throw error;
-    throw new Error(`${messageOf(error)}. The connection to the target's libvirt (through SSH) was lost`, {
+    const toolError = messageOf(error);
+    if (!/Cannot (recv|write) data|End of file while reading data/.test(toolError)) throw error;
+    throw new Error(`${toolError}. The connection to the target's libvirt (through SSH) was lost`, {
       cause: error,
     });
   } finally {

@@ -3,6 +3,7 @@
  * the server decides the version and the rights for each client. The nodes need only a shell, so older agents take part too.
  */
 import { randomUUID } from 'node:crypto';
+import { messageOf } from '../../core/result.ts';
 import { withFullStop } from '../../core/typography.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { quote } from '../../core/shell-word.ts';
@@ -167,11 +168,12 @@ export async function withNfsCause(
   error: unknown,
   content: Content,
 ): Promise<unknown> {
-  if (!(error instanceof Error) || !/Permission denied|Read-only file system/.test(error.message)) return error;
+  const toolError = messageOf(error);
+  if (!/Permission denied|Read-only file system/.test(toolError)) return error;
   for (const { path, ...rest } of await storagesOf(ports.tree).catch(() => [])) {
-    if (path === null || !error.message.includes(`${path}/`)) continue;
+    if (path === null || !toolError.includes(`${path}/`)) continue;
     const why = await whyNoAccess(ports, { ...rest, path }, [ports.node], [content]);
-    if (why !== null) return new Error(`${withFullStop(error.message)} Cause: ${why}`, { cause: error });
+    if (why !== null) return new Error(`${withFullStop(toolError)} Cause: ${why}`, { cause: error });
   }
   return error;
 }

@@ -11,6 +11,7 @@ import {
   type Storage,
 } from '../../core/guests/conf/storage-conf.ts';
 import type { FoundStorage, FoundVolume, GuestMaterial } from '../../core/guests/reports/report-schemas.ts';
+import { capitalizeCommonWord, withFullStop } from '../../core/typography.ts';
 import { filesOn } from './content.ts';
 import { spaceWhenActive } from './status.ts';
 
@@ -70,7 +71,7 @@ async function contentsOf(storage: FolderStorage): Promise<Read> {
     const folders = { import: folderOf(storage, 'import'), vztmpl: folderOf(storage, 'vztmpl') };
     return { storage: { id, isShared, content, free, total, isoFolder: folderOf(storage, 'iso'), folders }, volumes };
   } catch (error) {
-    return { missing: `${messageOf(error).replace(/^the/, 'The')}.` };
+    return { missing: withFullStop(capitalizeCommonWord(messageOf(error))) };
   }
 }
 

@@ -40,8 +40,8 @@ export function askByKey(host: string, identity: string, psk: Buffer, withinMs: 
       text += part;
       if (text.length > MAX_SIZE) socket.destroy();
     });
-    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      if (/UNKNOWN_PSK_IDENTITY/.test(`${code} ${message}`)) failure = 'other-key';
+    socket.on('error', ({ code, message: toolError }: NodeJS.ErrnoException) => {
+      if (/UNKNOWN_PSK_IDENTITY/.test(`${code} ${toolError}`)) failure = 'other-key';
       else if (code === 'ECONNREFUSED') failure = 'closed';
     });
     socket.once('close', () => {

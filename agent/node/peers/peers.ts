@@ -56,10 +56,13 @@ export interface Connection<Calls> {
 export class Unreachable extends Error {
   /** What ssh has said at each address. */
   readonly reason: string;
+  /** The node has answered, and one of the two has refused the key of the other. */
+  readonly isKeyRefused: boolean;
 
-  constructor(node: string, reason: string) {
+  constructor(node: string, reason: string, isKeyRefused = false) {
     super(`${node} cannot be reached by SSH: ${reason}`);
     this.reason = reason;
+    this.isKeyRefused = isKeyRefused;
   }
 }
 
@@ -189,7 +192,7 @@ export class Peers {
       rootless ? address : `root@${address}`,
       forAnyShell(`printf '${mark}%s\\n' "$( (${first}) 2>&1 </dev/null | tail -n 1)"\nread -r _ || exit\n${script}`),
     ];
-    const reasons: string[] = [];
+    const toolErrors: string[] = [];
     for (const address of through ?? ways.addresses) {
       // The working folder of this process may be in /etc/pve, which may hang.
       const limits = { cwd: '/', inheritsEnv: rootless, ...(signal && { signal }), ...(timeoutMs && { timeoutMs }) };
@@ -199,13 +202,19 @@ export class Peers {
       if (typeof said === 'string') return { ...started, address, said };
       started.child.kill();
       if (said instanceof Cancelled) throw said;
-      reasons.push(said.message.includes(address) ? said.message : `${address}: ${said.message}`);
+      const toolError = messageOf(said);
+      toolErrors.push(toolError.includes(address) ? toolError : `${address}: ${toolError}`);
     }
-    const reason = reasons.join('; ') || 'it has no address in corosync.conf';
-    const ban = hintAtBan(reason);
-    if (ban !== null) throw new Unreachable(node, `${reason}. ${ban}`);
-    if (!KEYS_REFUSED.test(reason)) throw new Unreachable(node, reason);
-    throw new Unreachable(node, `${withoutFullStop(reason)}. Run "pvecm updatecerts" on ${node} and on this node`);
+    if (toolErrors.length === 0) throw new Unreachable(node, 'it has no address in corosync.conf');
+    const output = toolErrors.join('; ');
+    const ban = hintAtBan(output);
+    if (ban !== null) throw new Unreachable(node, `${output}. ${ban}`);
+    if (!KEYS_REFUSED.test(output)) throw new Unreachable(node, output);
+    throw new Unreachable(
+      node,
+      `${withoutFullStop(output)}. Run "pvecm updatecerts" on ${node} and on this node`,
+      true,
+    );
   }
 }
 
@@ -226,7 +235,10 @@ const whyEnded = ({ ended }: Started): Promise<Error> =>
   ended.then(
     ({ code, stderr }) => new Error(lastLine(stderr) || `ssh exited with ${code ?? 'a signal'}`),
     // The message names setpriv, which has become ssh.
-    (error: unknown) => (error instanceof Cancelled ? error : new Error(messageOf(error).replace('setpriv', 'ssh'))),
+    (error: unknown) => {
+      const toolError = messageOf(error);
+      return error instanceof Cancelled ? error : new Error(toolError.replace('setpriv', 'ssh'));
+    },
   );
 
 /** Skips what the start files of root's shell print. Nothing follows the line until this side answers. */

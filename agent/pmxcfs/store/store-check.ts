@@ -6,7 +6,7 @@ import { ownerOf } from '../../os/check-owner.ts';
 import { treeOf, type Tree } from '../../core/tree/tree.ts';
 import { messageOf } from '../../core/result.ts';
 import { DATABASE } from './backups.ts';
-import { DAMAGE_ADVICE, Store } from './store.ts';
+import { describeDamage, Store, StoreUnreadable } from './store.ts';
 
 export interface CheckReport {
   /** One sentence for each problem, the worst first. */
@@ -53,11 +53,13 @@ function check(folder: string, copy: string): CheckReport {
     }
   } catch (error) {
     if (problems.length > 0) return { problems, holds: null };
-    // The message names the copy: remove its path and the advice.
-    return {
-      problems: [messageOf(error).replaceAll(folder, '').replace(DAMAGE_ADVICE, '')],
-      holds: null,
-    };
+    // The folder is that of the copy.
+    const withoutFolder = (toolError: string): string => toolError.replaceAll(folder, '');
+    const problem =
+      error instanceof StoreUnreadable
+        ? describeDamage(withoutFolder(error.file), error.toolError)
+        : withoutFolder(messageOf(error));
+    return { problems: [problem], holds: null };
   }
 }
 

@@ -98,6 +98,18 @@ export class StoreDamaged extends Error {
   override readonly name = 'StoreDamaged';
 }
 
+/** SQLite cannot read the file. */
+export class StoreUnreadable extends StoreDamaged {
+  readonly file: string;
+  readonly toolError: string;
+
+  constructor(file: string, toolError: string) {
+    super(`${describeDamage(file, toolError)}${DAMAGE_ADVICE}`);
+    this.file = file;
+    this.toolError = toolError;
+  }
+}
+
 /** Another pmxcfs of this node has the file open. */
 export class StoreHeld extends Error {
   override readonly name = 'StoreHeld';
@@ -167,7 +179,7 @@ export class Store {
       database.exec('PRAGMA journal_mode = WAL;');
       database.exec('BEGIN EXCLUSIVE; COMMIT;');
       const check = database.prepare('PRAGMA quick_check(1)').get() as { quick_check?: string } | undefined;
-      if (check?.quick_check !== 'ok') throw new StoreDamaged(damaged(file, check?.quick_check ?? 'no response'));
+      if (check?.quick_check !== 'ok') throw new StoreUnreadable(file, check?.quick_check ?? 'no response');
       refuseOtherFormat(database, file);
       database.exec(SCHEMA + FORGETFUL);
       const written = database.prepare('PRAGMA wal_checkpoint(TRUNCATE)').get() as { busy?: number } | undefined;
@@ -181,7 +193,7 @@ export class Store {
       if (error instanceof StoreDamaged || error instanceof DiskRefuses) throw error;
       if (codeOf(error) === BUSY || codeOf(error) === LOCKED)
         throw new StoreHeld(`another pmxcfs is running on this node: ${file} is locked`, { cause: error });
-      throw diskRefuses(file, error) ?? new StoreDamaged(damaged(file, messageOf(error)));
+      throw diskRefuses(file, error) ?? new StoreUnreadable(file, messageOf(error));
     }
   }
 
@@ -243,7 +255,7 @@ export class Store {
         ...(provenance && { provenance: JSON.parse(provenance.json) as StoredProvenance }),
       };
     } catch (error) {
-      throw new StoreDamaged(damaged(file, messageOf(error)));
+      throw new StoreUnreadable(file, messageOf(error));
     }
   }
 
@@ -496,4 +508,4 @@ export const nodeOf = (row: EntryRow): TreeNode => ({
 
 export const DAMAGE_ADVICE =
   '. Run "pmxcfs check" for details. List the backups with "pmxcfs restore --list", and restore one with "pmxcfs restore FILE". A cluster node can resynchronize from the others instead: "pmxcfs restore --from-cluster".';
-const damaged = (file: string, reason: string): string => `${file} is damaged (${reason})${DAMAGE_ADVICE}`;
+export const describeDamage = (file: string, toolError: string): string => `${file} is damaged (${toolError})`;

@@ -22,14 +22,8 @@ import { deadlineIn, timeLeft, type Instant } from '../../core/stored-deadline.t
 /** Why an engine cannot run with a file. */
 export type Fault = Pick<RefusedConf, 'kind' | 'reason' | 'line'>;
 
-export const faultWords = (fault: Fault | null): string =>
+export const faultWords = (fault: Pick<Fault, 'line' | 'reason'> | null): string =>
   fault === null ? 'unknown' : fault.line === null ? fault.reason : `${fault.reason} (line ${fault.line})`;
-
-/** The fault that an answer in the tree tells in the words of `faultWords`. */
-export function faultIn(words: string): Fault {
-  const [, reason = words, line] = /^(.*) \(line (\d+)\)$/s.exec(words) ?? [];
-  return { kind: 'cannot-start', reason, line: line === undefined ? null : Number(line) };
-}
 
 export interface Candidate {
   readonly text: string;

@@ -73,8 +73,8 @@ export async function corosyncRefuses(
       stderrOf(error)
         .split('\n')
         .findLast((line) => !line.includes('Engine exiting')) ?? '';
-    const reason = last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '');
-    return cannot(`Corosync rejects it: ${reason.replaceAll(folder, dirname(corosyncConf))}`);
+    const toolError = last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '');
+    return cannot(`Corosync rejects it: ${toolError.replaceAll(folder, dirname(corosyncConf))}`);
   } finally {
     rmSync(folder, { force: true, recursive: true });
   }

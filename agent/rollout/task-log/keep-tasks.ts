@@ -2,6 +2,7 @@
  * Runs in pmxcfs: has every node of a cluster keep the tasks of all. A node puts its own tasks into the tree, where each other node
  * takes them from and writes them to its disk. Those that are rollouts each node reads from their records.
  */
+import { leavingIn } from '../../core/health/older-findings.ts';
 import type { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
@@ -47,8 +48,8 @@ export interface TaskKeeper {
   close(): void;
 }
 
-const isDepartureOf = ({ kind, title }: Task, node: string): boolean =>
-  kind === 'dissolve' || (kind === 'remove-node' && title.split(/[ ,]+/).includes(node));
+const isDepartureOf = (task: Task, node: string): boolean =>
+  task.kind === 'dissolve' || (task.kind === 'remove-node' && leavingIn(task).includes(node));
 
 export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   const { disk, isLiving, log, now, tree } = ports;

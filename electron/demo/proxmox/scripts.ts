@@ -125,8 +125,8 @@ function moveDeadline({ cluster, server: { trial } }: Call, seconds = '', phase?
   if (phase === 'effect' || phase === 'confirm') trial.phase = phase;
 }
 
-function rollBack({ cluster, server }: Call, reason = ''): string {
-  cluster.endTrial(server, 'reverted', reason.replaceAll(`'\\''`, "'"));
+function rollBack({ cluster, server }: Call, quoted = ''): string {
+  cluster.endTrial(server, 'reverted', quoted.replaceAll(`'\\''`, "'"));
   return `${server.trial?.end?.why} The old file is back.`;
 }
 

@@ -26,6 +26,8 @@ export interface ClusterGuests {
   readonly guests: readonly GuestView[];
   /** A sentence for each node that could not be asked, and for a cluster whose guests are not seen here. */
   readonly missing: readonly string[];
+  /** The sentence of `missing` for each node whose guests are not listed because of it. */
+  readonly missingOn?: Readonly<Record<string, string>>;
 }
 
 /** `vmids`: several guests change one after the other, and those of different nodes at the same time. */

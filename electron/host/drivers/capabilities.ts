@@ -1,4 +1,5 @@
 /** Derives the capabilities that the page reads, and the errors of calls, from the features of a driver. Pure. */
+import { lowerFirst } from '../../../agent/core/typography.ts';
 import type { Capabilities, Procedure, ProcedureId } from '../api.ts';
 import type { ClusterDriver, Features } from './driver.ts';
 import { PROCEDURE_IDS, procedureTitle, whyUnavailable } from './procedures.ts';
@@ -42,7 +43,7 @@ export function unavailableMessage({ type }: ClusterDriver, id: ProcedureId, pla
   const title = procedureTitle(id);
   const { command, reason } = whyUnavailable(id, type);
   const advice = command === undefined ? '' : ` Use “${command}”.`;
-  return `Cannot ${title.charAt(0).toLowerCase()}${title.slice(1)} on ${place}. ${reason}${advice}`;
+  return `Cannot ${lowerFirst(title)} on ${place}. ${reason}${advice}`;
 }
 
 /** Throws an Error for the user, before any host is touched, when the driver omits the feature. `procedure` gives its reason. */

@@ -35,8 +35,8 @@ export async function proveNewConnection(host: RemoteHost): Promise<void> {
  * exchange of keys is enough to show that a firewall lets it through.
  */
 export async function whyNoNewLogin(host: RemoteHost): Promise<string | null> {
-  if (host.ssh?.neededUser === true) return whyNoServer(host.entry, host.connectOptions());
-  const opened = await host.logInAgain();
+  if (host.ssh?.neededUser === true) return whyNoServer(host.entry, { ...host.connectOptions(), isRetest: true });
+  const opened = await host.logInAgain(host.entry, { isRetest: true });
   if (!opened.ok) return reasonIn(opened.error);
   opened.value.close();
   return null;

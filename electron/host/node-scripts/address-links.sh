@@ -85,14 +85,14 @@ list_unreached() {
   echo "${unreached:-all nodes}"
 }
 
-# wait_for_link LINK SECONDS: until it has connected all nodes for two seconds.
+# wait_for_link LINK SECONDS: until it has connected all nodes for two seconds. Returns 80 when the time is over.
 wait_for_link() {
   end=$(( $(now) + $2 )) steady=0
   while [ "$steady" -lt 5 ]; do
     # shellcheck disable=SC2086 # A list of ids.
     if link_reaches "$1" $peers; then steady=$(( steady + 1 )); else steady=0; fi
     [ ! -e "$dir/decided" ] || { echo "it has rolled back: $(cat "$dir/why")"; return 1; }
-    [ "$steady" != 0 ] || [ "$(now)" -lt "$end" ] || { echo "link $1 has not connected to $(list_unreached "$1")"; return 1; }
+    [ "$steady" != 0 ] || [ "$(now)" -lt "$end" ] || { echo "link $1 has not connected to $(list_unreached "$1")"; return 80; }
     sleep 0.5
   done
 }

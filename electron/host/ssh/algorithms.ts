@@ -111,8 +111,8 @@ const MISMATCHES: readonly (readonly [RegExp, AlgorithmSetting])[] = [
 ];
 
 /** Names the setting behind a failed negotiation; null for any other error of ssh2. */
-export function describeMismatch(message: string, target: ResolvedTarget): string | null {
-  const setting = MISMATCHES.find(([pattern]) => pattern.test(message))?.[1];
+export function describeMismatch(toolError: string, target: ResolvedTarget): string | null {
+  const setting = MISMATCHES.find(([pattern]) => pattern.test(toolError))?.[1];
   if (setting === undefined) return null;
   const offered = listAllowed(setting, target).filter((name) => !isForCertificate(name));
   return `The sshd setting ${setting} on ${target.address} allows none of the algorithms that the app can offer: ${offered.join(', ')}.`;

@@ -139,7 +139,7 @@ export function gatherCredentials(
       fromFiles.push({ key: parsed, shown, isFirst: target.isKeyEntered });
       addCertificates(ownCertificates, target.isKeyEntered);
       offered.push(`the key ${file}`);
-    } else if (/passphrase|integrity|decrypt/i.test(parsed.message)) {
+    } else if (needsPassphrase(parsed)) {
       locked.push(file);
     } else if (named) {
       problems.push(`The key ${file} is not a private key this app can read (${parsed.message}).`);
@@ -251,3 +251,5 @@ export const sameQuestion = (a: SecretQuestion, b: SecretQuestion): boolean => k
 
 const keyOf = (question: SecretQuestion): string =>
   `${question.kind} ${question.target}${question.kind === 'code' ? ` ${question.prompt}` : ''}`;
+
+const needsPassphrase = ({ message: toolError }: Error): boolean => /passphrase|integrity|decrypt/i.test(toolError);

@@ -24,7 +24,7 @@ export function parseKeyFile(file: Buffer, passphrase: string | null): ParsedKey
   }
   const parsed = ssh2.utils.parseKey(file, passphrase ?? undefined);
   // ssh2 reads PuTTY's keys in the old format 2 only, and no ECDSA or Ed25519 there.
-  if (parsed instanceof Error && text.startsWith('PuTTY-User-Key-File-') && parsed.message.startsWith('Unsupported'))
+  if (parsed instanceof Error && text.startsWith('PuTTY-User-Key-File-') && isUnsupported(parsed))
     return new Error('it is in PuTTY format: in PuTTYgen, choose Conversions, Export OpenSSH key');
   return parsed;
 }
@@ -59,3 +59,5 @@ function ed25519OfOpenSsh(key: KeyObject): string {
   ]);
   return `-----BEGIN OPENSSH PRIVATE KEY-----\n${body.toString('base64')}\n-----END OPENSSH PRIVATE KEY-----`;
 }
+
+const isUnsupported = ({ message: toolError }: Error): boolean => toolError.startsWith('Unsupported');

@@ -123,20 +123,20 @@ export function hostLabel(address: string, port: number): string {
  */
 export async function judgeKey(
   files: readonly KnownHostsFile[],
-  label: string,
+  hostEntry: string,
   key: Buffer,
   route: string | null = null,
 ): Promise<KeyVerdict> {
   const blob = key.toString('base64');
   const withKey = (name: string): KnownHostLine[] => recordsAtOnce(files, name, blob).filter((one) => one.key === blob);
   const ofRoute = recordsOfRoute(files, route);
-  const own = [...withKey(label), ...ofRoute.filter((one) => one.key === blob)];
-  const address = /^\[(.+)\]:\d+$/.exec(label)?.[1];
+  const own = [...withKey(hostEntry), ...ofRoute.filter((one) => one.key === blob)];
+  const address = /^\[(.+)\]:\d+$/.exec(hostEntry)?.[1];
   const ofAddress = address === undefined ? [] : withKey(address);
   const revoked = [...own, ...ofAddress].find((line) => line.revoked);
   if (revoked !== undefined) return { kind: 'changed', line: `${revoked.where} (revoked)`, isRevoked: true };
   if (own.length > 0) return { kind: 'known' };
-  const others = [...ofRoute, ...(await recordsOf(files, label))].filter((line) => !line.revoked);
+  const others = [...ofRoute, ...(await recordsOf(files, hostEntry))].filter((line) => !line.revoked);
   const other = others.find((line) => line.keyType === keyTypeOf(key)) ?? others[0];
   if (other !== undefined) return { kind: 'changed', line: other.where };
   return { kind: ofAddress.length > 0 ? 'known' : 'unknown' };
@@ -146,16 +146,20 @@ export async function judgeKey(
  * The recorded key types of a server. They are requested first, so that the server presents a key that can be compared.
  * In a long file with hashed names they are known only after `judgeKey` has searched it.
  */
-export function recordedTypes(files: readonly KnownHostsFile[], label: string, route: string | null = null): string[] {
-  const address = /^\[(.+)\]:\d+$/.exec(label)?.[1];
-  const own = [...recordsOfRoute(files, route), ...recordsAtOnce(files, label)];
+export function recordedTypes(
+  files: readonly KnownHostsFile[],
+  hostEntry: string,
+  route: string | null = null,
+): string[] {
+  const address = /^\[(.+)\]:\d+$/.exec(hostEntry)?.[1];
+  const own = [...recordsOfRoute(files, route), ...recordsAtOnce(files, hostEntry)];
   const records = own.length > 0 || address === undefined ? own : recordsAtOnce(files, address);
   return [...new Set(records.filter((line) => !line.revoked).map((line) => line.keyType))];
 }
 
 /** The certificate authorities of a server. As with its keys, those of the address alone count for every port. */
-export function listAuthorities(files: readonly KnownHostsFile[], label: string): KnownHostLine[] {
-  const names = [label, label.replace(/^\[(.+)\]:\d+$/, '$1')];
+export function listAuthorities(files: readonly KnownHostsFile[], hostEntry: string): KnownHostLine[] {
+  const names = [hostEntry, hostEntry.replace(/^\[(.+)\]:\d+$/, '$1')];
   return files
     .flatMap(({ authorities }) => authorities)
     .filter((line) => names.some((name) => hashMatches(line, name) || matchesList(line.patterns, name)));
@@ -166,23 +170,23 @@ const recordsOfRoute = (files: readonly KnownHostsFile[], route: string | null):
   route === null ? [] : files.flatMap(({ plain }) => plain.get(route) ?? []);
 
 /** All records of a server. */
-export async function recordsOf(files: readonly KnownHostsFile[], label: string): Promise<KnownHostLine[]> {
-  for (const file of files) await searchHashed(file, label);
-  return recordsAtOnce(files, label);
+export async function recordsOf(files: readonly KnownHostsFile[], hostEntry: string): Promise<KnownHostLine[]> {
+  for (const file of files) await searchHashed(file, hostEntry);
+  return recordsAtOnce(files, hostEntry);
 }
 
 /** This many hashed names can be searched within a few milliseconds. */
 const FEW_NAMES = 500;
 
 /** All records of a host that can be found without a long search; with `key` also all that have this key. */
-function recordsAtOnce(files: readonly KnownHostsFile[], label: string, key?: string): KnownHostLine[] {
+function recordsAtOnce(files: readonly KnownHostsFile[], hostEntry: string, key?: string): KnownHostLine[] {
   return files.flatMap(({ plain, patterns, hashed, unhashed }) => {
     const withKey = (): KnownHostLine[] => (key === undefined ? [] : hashed.filter((line) => line.key === key));
     const candidates = hashed.length <= FEW_NAMES ? hashed : withKey();
     return [
-      ...(plain.get(label) ?? []),
-      ...patterns.filter((line) => matchesList(line.patterns, label)),
-      ...(unhashed.get(label) ?? candidates.filter((line) => hashMatches(line, label))),
+      ...(plain.get(hostEntry) ?? []),
+      ...patterns.filter((line) => matchesList(line.patterns, hostEntry)),
+      ...(unhashed.get(hostEntry) ?? candidates.filter((line) => hashMatches(line, hostEntry))),
     ];
   });
 }
@@ -190,22 +194,22 @@ function recordsAtOnce(files: readonly KnownHostsFile[], label: string, key?: st
 let lastSearch: Promise<void> = Promise.resolve();
 
 /** Searches the hashed names for one host after the other, in pieces, so that the app can work in between. */
-function searchHashed({ hashed, unhashed }: KnownHostsFile, label: string): Promise<void> {
-  if (hashed.length <= FEW_NAMES || unhashed.has(label)) return Promise.resolve();
+function searchHashed({ hashed, unhashed }: KnownHostsFile, hostEntry: string): Promise<void> {
+  if (hashed.length <= FEW_NAMES || unhashed.has(hostEntry)) return Promise.resolve();
   lastSearch = lastSearch.then(async () => {
     const found: KnownHostLine[] = [];
-    for (let at = 0; at < hashed.length && !unhashed.has(label); at += FEW_NAMES) {
-      found.push(...hashed.slice(at, at + FEW_NAMES).filter((line) => hashMatches(line, label)));
+    for (let at = 0; at < hashed.length && !unhashed.has(hostEntry); at += FEW_NAMES) {
+      found.push(...hashed.slice(at, at + FEW_NAMES).filter((line) => hashMatches(line, hostEntry)));
       await new Promise((resolve) => setImmediate(resolve));
     }
-    if (!unhashed.has(label)) unhashed.set(label, found);
+    if (!unhashed.has(hostEntry)) unhashed.set(hostEntry, found);
   });
   return lastSearch;
 }
 
 /** The known_hosts line for a key, without a line end. */
-export const knownHostsLine = (label: string, key: Buffer): string =>
-  `${label} ${keyTypeOf(key)} ${key.toString('base64')}`;
+export const knownHostsLine = (hostEntry: string, key: Buffer): string =>
+  `${hostEntry} ${keyTypeOf(key)} ${key.toString('base64')}`;
 
 /** `SHA256:…` without padding, as ssh-keygen -l prints it. */
 export const fingerprintOf = (key: Buffer): string =>
@@ -219,8 +223,8 @@ export function keyTypeOf(blob: Buffer): string {
 }
 
 /** `|1|base64(salt)|base64(HMAC-SHA1(salt, host))`, what `ssh-keygen -H` writes. */
-function hashMatches({ patterns }: KnownHostLine, label: string): boolean {
+function hashMatches({ patterns }: KnownHostLine, hostEntry: string): boolean {
   const [empty, version, salt, hash] = patterns[0]?.split('|') ?? [];
   if (empty !== '' || version !== '1' || salt === undefined || hash === undefined) return false;
-  return createHmac('sha1', Buffer.from(salt, 'base64')).update(label).digest('base64') === hash;
+  return createHmac('sha1', Buffer.from(salt, 'base64')).update(hostEntry).digest('base64') === hash;
 }

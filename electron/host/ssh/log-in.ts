@@ -54,7 +54,7 @@ export interface ListedLogin {
   readonly secrets: ReadSecret;
 }
 
-export interface ConnectOptions {
+export interface ConnectOptions extends Pick<ResolvedTarget, 'isRetest'> {
   /** These files are read before those of the SSH settings, in this order. Missing files are ignored. */
   readonly knownHostsFiles: readonly string[];
   readonly secrets?: ReadSecret | undefined;
@@ -80,7 +80,9 @@ const MAX_JUMPS = 8;
 
 /** The target with the user's SSH settings, or a sentence that says why it cannot be reached. */
 export async function settingsOf(target: SshTarget, options: ConnectOptions): Promise<ResolvedTarget | string> {
-  const resolved = await applySettings(target, options, 'root');
+  const applied = await applySettings(target, options, 'root');
+  const resolved =
+    options.isRetest && typeof applied !== 'string' ? { ...applied, isRetest: options.isRetest } : applied;
   const { username } = ownAccount();
   if (typeof resolved === 'string' || target.jump !== undefined || username === 'root') return resolved;
   // A jump host needs no root, so one from ProxyJump gets the default user of ssh(1), unless it is under Hosts.

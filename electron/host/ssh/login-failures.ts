@@ -102,8 +102,8 @@ export function rejectedByPam({ user, address }: ResolvedTarget, said: string): 
   return { kind: 'login-refused', reason: `${address} closed the connection while ${user} was logging in. ${why}` };
 }
 
-export const nobodyThere = (at: string): string =>
-  `No response from ${at}. Check the address, and whether the host is on.`;
+export const nobodyThere = (at: string, isRetest = false): string =>
+  `No response from ${at}.${isRetest ? '' : ' Check the address, and whether the host is on.'}`;
 
 const nameUnknown = (address: string): string => `The name ${address} cannot be resolved.`;
 
@@ -114,23 +114,23 @@ export const stoppedAnswering = (at: string): string => `${at} has stopped respo
 /** Describes a network or ssh2 error. */
 export function describeError(
   error: Error & { level?: string; code?: string | number },
-  target: Pick<ResolvedTarget, 'address' | 'port'>,
+  target: Pick<ResolvedTarget, 'address' | 'isRetest' | 'port'>,
   platform = process.platform,
 ): string {
   const at = `${target.address} port ${target.port}`;
   switch (error.code) {
     case 'ECONNREFUSED':
-      return `Cannot connect to ${at}: connection refused. Check the port, and whether sshd is running there.`;
+      return `Cannot connect to ${at}: connection refused.${target.isRetest ? '' : ' Check the port, and whether sshd is running there.'}`;
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return nameUnknown(target.address);
     // The hosts of a network report this when none of them has the address.
     case 'EHOSTUNREACH':
-      if (platform !== 'darwin') return nobodyThere(at);
+      if (platform !== 'darwin') return nobodyThere(at, target.isRetest);
       // Since version 15, macOS gives the same error to a program that may not use the local network (Apple's TN3179).
       return `macOS cannot reach ${at}. Allow Ringmaster, or the terminal that started it, in System Settings, Privacy & Security, Local Network. If it is allowed there, check the address, and whether the host is on.`;
     case 'ETIMEDOUT':
-      return nobodyThere(at);
+      return nobodyThere(at, target.isRetest);
     case 'ENETUNREACH':
       return `${at} is unreachable: this machine has no route to that network.`;
     case 'ECONNRESET':
@@ -139,7 +139,8 @@ export function describeError(
     default:
   }
   if (error.level === 'client-timeout') {
-    return error.message.includes('Keepalive') ? stoppedAnswering(at) : nobodyThere(at);
+    const toolError = error.message;
+    return toolError.includes('Keepalive') ? stoppedAnswering(at) : nobodyThere(at, target.isRetest);
   }
   return `${at}: ${error.message}.`;
 }

@@ -24,7 +24,7 @@ export async function presentedKey(
   options: ConnectOptions,
   types: readonly string[],
 ): Promise<Result<Buffer, string>> {
-  const silent = err(nobodyThere(`${target.address} port ${target.port}`));
+  const silent = err(nobodyThere(`${target.address} port ${target.port}`, target.isRetest));
   await waitForPenalty(target);
   const routing = routeTo(target, options, 0);
   const route = await withinOr(routing, 2 * options.timeoutMs, null);

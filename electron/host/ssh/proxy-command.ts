@@ -25,13 +25,13 @@ export function runProxyCommand(command: string): ProxyCommand {
     detached: !isWindows,
     windowsHide: true,
   });
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-MAX_WORDS)));
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-MAX_WORDS)));
   const stream = Duplex.from({ readable: child.stdout, writable: child.stdin });
   // ssh2 handles errors only while it uses the stream.
   stream.on('error', () => undefined);
   child.on('error', (error) => {
-    said = error.message;
+    stderr = error.message;
     stream.destroy();
   });
   const ended = new Promise((resolve) => child.once('close', resolve));
@@ -54,7 +54,7 @@ export function runProxyCommand(command: string): ProxyCommand {
     stream,
     lastWords: async () => {
       await withinOr(ended, LAST_WORDS_WITHIN_MS, undefined);
-      return said.trim();
+      return stderr.trim();
     },
   };
 }

@@ -8,41 +8,41 @@ import { fingerprintOf, knownHostsLine, recordsOf, type KnownHostsFile } from '.
 
 export interface KeyReplacement {
   /** The name of the server in known_hosts. */
-  readonly label: string;
+  readonly hostEntry: string;
   /** Its new line. */
   readonly line: string;
 }
 
 /**
  * Finds the record at `where`, which conflicts with `key`. Null when there is none, as for a revoked key, which is never replaced.
- * `labels`: the names under which the server is searched. The new key gets the same name, so one that was trusted on one route stays so.
+ * `hostEntries`: the names under which the server is searched. The new key gets the same name, so one that was trusted on one route stays so.
  */
 export async function planKeyReplacement(
   files: readonly KnownHostsFile[],
-  labels: readonly string[],
+  hostEntries: readonly string[],
   where: string,
   key: Buffer,
 ): Promise<{ readonly knownKey: KnownKey; readonly replacement: KeyReplacement } | null> {
-  for (const label of labels) {
-    const old = (await recordsOf(files, label)).find((record) => record.where === where && !record.revoked);
+  for (const hostEntry of hostEntries) {
+    const old = (await recordsOf(files, hostEntry)).find((record) => record.where === where && !record.revoked);
     if (old === undefined) continue;
     const knownKey = { keyType: old.keyType, fingerprint: fingerprintOf(Buffer.from(old.key, 'base64')) };
-    return { knownKey, replacement: { label, line: knownHostsLine(label, key) } };
+    return { knownKey, replacement: { hostEntry, line: knownHostsLine(hostEntry, key) } };
   }
   return null;
 }
 
 /** A line that lists several hosts keeps the others. The app writes neither hashed names nor wildcards, and leaves them alone. */
-function withoutLabel(line: string, label: string): string[] {
+function withoutLabel(line: string, hostEntry: string): string[] {
   const [, names = '', rest = ''] = /^\s*([^\s#@]\S*)(\s.*)$/s.exec(line) ?? [];
   const all = names.split(',');
-  const others = all.filter((name) => name.toLowerCase() !== label);
+  const others = all.filter((name) => name.toLowerCase() !== hostEntry);
   if (others.length === all.length) return [line];
   return others.length === 0 ? [] : [`${others.join(',')}${rest}`];
 }
 
 /** Returns the path of the backup; null when the file had no entry for the server. Throws an Error for the user. */
-export function replaceHostKey(file: string, { label, line }: KeyReplacement): string | null {
+export function replaceHostKey(file: string, { hostEntry, line }: KeyReplacement): string | null {
   return saving(file, () => {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     return oneAtATime(file, () => {
@@ -51,7 +51,7 @@ export function replaceHostKey(file: string, { label, line }: KeyReplacement): s
       const text = before.toString('latin1');
       const kept = text
         .split('\n')
-        .flatMap((old) => withoutLabel(old, label))
+        .flatMap((old) => withoutLabel(old, hostEntry))
         .join('\n');
       const backup = kept === text ? null : `${file}.${fileStamp(new Date())}.bak`;
       if (backup !== null) writeNewFile(backup, before, 0o600);

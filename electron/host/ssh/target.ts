@@ -19,6 +19,8 @@ export type SignatureSetting = 'PubkeyAcceptedAlgorithms' | 'CASignatureAlgorith
 
 /** The target after applying the SSH settings. */
 export interface ResolvedTarget {
+  /** A connection to it is open, so a failure is not due to a mistyped address or a host that is off. */
+  readonly isRetest?: true;
   /** The name or address as entered. */
   readonly name: string;
   readonly address: string;

@@ -5,6 +5,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { storedCause } from '../../../agent/core/conf/rollback-cause.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { EndedApply } from '../api.ts';
 import { trialBaseline } from '../../../agent/core/health/observation/trial-state.ts';
@@ -26,6 +27,7 @@ const end = trial.extend({
   endedMs: z.number(),
   outcome: z.enum(['confirmed', 'reverted', 'refused']),
   reason: z.string(),
+  cause: storedCause,
   by: z.string(),
 });
 /** Number of the stored format: raised when an older app would misread a line. The first release wrote none. */

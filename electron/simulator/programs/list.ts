@@ -110,8 +110,8 @@ export async function runCommand(call: Call): Promise<number> {
   try {
     return codeOf(await program({ ...call, args }));
   } catch (error) {
-    const reason = reasonOf(error);
-    call.stderr(`${/^error: /i.test(reason) ? '' : `${path}: `}${reason}\n`);
+    const stderr = reasonOf(error);
+    call.stderr(`${/^error: /i.test(stderr) ? '' : `${path}: `}${stderr}\n`);
     return 1;
   }
 }

@@ -15,6 +15,7 @@ import {
   type DerivedValue,
   type Dialect,
 } from '../../../agent/core/conf/index.ts';
+import { capitalize } from '../../../agent/core/typography.ts';
 import type { Setting } from './settings.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -98,7 +99,7 @@ const NAMES: Readonly<Record<string, string>> = {
 
 const sentenceCase = (name: string): string => {
   const words = name.replaceAll('_', ' ');
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  return capitalize(words);
 };
 
 /** The plain name of a key: `totem.token` is the token timeout. */

@@ -8,9 +8,9 @@ import { withNodeName, withNodeVotes, withoutNode, withProposedNode } from '../.
 import { withoutQDevice, withProposedQDevice, withQDeviceHost } from '../../../agent/core/conf/qdevice-edits.ts';
 import { linkSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import { err, ok, type Result } from '../../../agent/core/result.ts';
+import { toSentence } from '../../../agent/core/typography.ts';
 import { proposeFromNics, type Machine } from '../../addresses/address-offers.ts';
 import type { AddressSubject } from '../../stores/dialogs.ts';
-import { sentence } from '../../words/health-words.ts';
 import { count } from '../../words/time.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
 import { findNodeSubject, findSubnetSubject } from './new-address.ts';
@@ -56,7 +56,7 @@ type Planned = Result<Effect, string>;
 export const MAX_PRIORITY = 255;
 
 const toEdit = (made: Result<string, string>, focus: { part?: string; field?: string } = {}): Planned =>
-  made.ok ? ok({ kind: 'edit', text: made.value, ...focus }) : err(sentence(made.error));
+  made.ok ? ok({ kind: 'edit', text: made.value, ...focus }) : err(toSentence(made.error));
 
 /** Null where the host's NICs are known, and do not tell which address is meant. */
 function chooseAddress(text: string, index: number, link: number, { machines }: GestureContext): string | null {

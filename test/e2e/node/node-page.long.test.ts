@@ -56,7 +56,7 @@ test('the page shows what waits, refreshes only by its button, and marks as old 
     nodeSoftware: async () => softwareOf(refreshes > 0),
     refreshPackageLists: async () => {
       refreshes += 1;
-      return { problems: [DENIED] };
+      return { problems: [{ address: null, sentence: DENIED }] };
     },
     guests: async () => ({ guests: [inventedGuest(100, { node: 'pve2' })], missing: [] }),
     linkHistory: async (cluster, query) => {

@@ -218,7 +218,8 @@ describe('a gate', () => {
     const problems = ['http://vendor failed: 404 Not Found.'];
     sim.beforeStep = () => {
       for (const { kind, node } of sim.world.actions)
-        if (kind === 'refresh') sim.world.node(node).repositories = problems;
+        if (kind === 'refresh')
+          sim.world.node(node).repositories = problems.map((sentence) => ({ address: 'http://vendor', sentence }));
     };
     const { pause } = await sim.lead();
     assert.deepEqual(

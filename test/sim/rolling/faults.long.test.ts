@@ -78,7 +78,10 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
   [
     'silence of Ceph counts as yes',
     assumes({
-      work: { ceph: { kind: 'yes', running: ['osd.1'], degraded: null, flags: [], errors: [] }, doubts: [] },
+      work: {
+        ceph: { kind: 'yes', running: ['osd.1'], degraded: null, uncleanGroups: 0, flags: [], errors: [] },
+        doubts: [],
+      },
       'ceph-daemons': [],
     }),
     'Ceph falls silent',

@@ -14,6 +14,7 @@ import type {
 } from '../../../agent/core/rolling/facts.ts';
 import type { HaEffect } from '../../../agent/core/rolling/ha-forecast.ts';
 import type { Action } from '../../../agent/core/rolling/steps.ts';
+import type { FailedRepository } from '../../../agent/core/updates/refresh.ts';
 
 export const GIB = 2 ** 30;
 
@@ -42,7 +43,7 @@ export interface SimNode {
   /** Its answers to the gates, apart from Ceph's. */
   work: Partial<Replies['work']>;
   removals: string[];
-  repositories?: string[];
+  repositories?: FailedRepository[];
   readonly updates: Map<string, 'running' | 'done' | 'failed'>;
 }
 
@@ -230,7 +231,14 @@ export class World {
     if (this.shape.hasCeph !== true) return { kind: 'none' };
     if (this.ceph === 'silent') return { kind: 'unknown', reason: 'Ceph is silent.' };
     const degraded = this.ceph === 'clean' ? null : 'Ceph is recovering.';
-    return { kind: 'yes', running: [`osd.${nodeId}`], degraded, flags: [], errors: [] };
+    return {
+      kind: 'yes',
+      running: [`osd.${nodeId}`],
+      degraded,
+      uncleanGroups: degraded === null ? 0 : 1,
+      flags: [],
+      errors: [],
+    };
   }
 
   ask(question: Question): InquiryReply {

@@ -40,6 +40,7 @@ test('a daemon counts by its folder, its unit or its socket, and the UUID says w
     kind: 'yes',
     running: ['osd.2', 'mon.b'],
     degraded: null,
+    uncleanGroups: 0,
     ...CALM,
   });
   assert.deepEqual(stopped(node), ['osd ok-to-stop 2 1', 'mon ok-to-stop b']);
@@ -83,6 +84,7 @@ test('a yes of Ceph does not count while its statistics still have an OSD that i
     kind: 'yes',
     running: ['osd.0', 'mon.a'],
     degraded: '2 of 2 placement groups are not clean: 2 active+undersized.',
+    uncleanGroups: 2,
     ...CALM,
   });
 });
@@ -133,6 +135,7 @@ test('the gate waits for managers and metadata servers that ran, and not for a d
     kind: 'yes',
     running: ['mon.a', 'mds.a'],
     degraded: null,
+    uncleanGroups: 0,
     ...CALM,
   });
   assert.equal(stopped(node).at(-1), 'mds ok-to-stop a');

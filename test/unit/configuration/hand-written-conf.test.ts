@@ -7,7 +7,8 @@ import { describe, test } from 'node:test';
 import { addNode, newConf, raiseConfigVersion, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { whyNotInTree, whyNotNewer } from '../../../agent/changes/edit-conf/conf-refusal.ts';
-import { faultIn, faultWords } from '../../../agent/rollout/last-good/choose-conf.ts';
+import { rollbackCauseIn } from '../../../agent/core/health/older-findings.ts';
+import { faultWords } from '../../../agent/rollout/last-good/choose-conf.ts';
 import { rolloutByHand } from '../../../agent/changes/edit-conf/hand-written.ts';
 import { isByHand, readRollout, type Rollout } from '../../../agent/core/rollout/record.ts';
 import { noteRefusedEdit } from '../../../agent/rollout/task-log/hand-edit.ts';
@@ -179,8 +180,8 @@ test('a refused write is in the log of tasks, without quorum on this node first'
   );
 });
 
-test('a fault is the same after it was told in words', () => {
+test('the line of a fault is found in the record of an older agent', () => {
   const fault = { kind: 'cannot-start', reason: 'pve2: nosuchhost cannot be resolved', line: 14 } as const;
-  assert.deepEqual(faultIn(faultWords(fault)), fault);
-  assert.deepEqual(faultIn('it is full'), { ...fault, reason: 'it is full', line: null });
+  assert.deepEqual(rollbackCauseIn({ reason: faultWords(fault) }).rejected, { line: 14, reason: fault.reason });
+  assert.equal(rollbackCauseIn({ reason: 'it is full' }).rejected, undefined);
 });

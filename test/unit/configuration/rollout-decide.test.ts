@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nextStep, steer, type SeenRollout } from '../../../agent/rollout/decide.ts';
+import { rollbackCauseIn } from '../../../agent/core/health/older-findings.ts';
+import { nextStep, steer, steered, type SeenRollout } from '../../../agent/rollout/decide.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { joinStages } from '../../../agent/rollout/joining.ts';
 import {
@@ -175,7 +176,12 @@ describe('the record goes on', () => {
     assert.deepEqual(failed, { kind: 'undo', by: 'n3', reason: 'n3: as it says' });
     assert.equal(steer(loading, { ...SEEN, answers: answered(2, 'back', [3]) })?.kind, 'undo');
     const late = steer(loading, { ...SEEN, answers: answered(2, 'done', [1, 2]), now: 10_001 });
-    assert.deepEqual(late, { kind: 'undo', by: null, reason: 'n3 did not report "configuration loaded" within 10 s' });
+    assert.deepEqual(late, {
+      kind: 'undo',
+      by: null,
+      reason: 'n3 did not report "configuration loaded" within 10 s',
+      cause: { code: 'not-in-effect' },
+    });
   });
 
   test('is rolled back when nobody confirms it in time, and not a moment earlier', () => {
@@ -206,5 +212,31 @@ test('a node that rolls back by its own clock names the nodes that were late', (
   const answers = new Map([...answered(1), ...answered(2, 'done', [1, 2])]);
   const seen = { ...SEEN, rollout: { ...ROLLOUT, stage: 2 }, trial: { ...TRIAL, confirming: false }, answers };
   const why = 'it did not take effect in time: n3 had not reported "configuration loaded"';
-  assert.deepEqual(nextStep({ ...seen, now: 100_000 }), { kind: 'undo', why });
+  assert.deepEqual(nextStep({ ...seen, now: 100_000 }), { kind: 'undo', why, cause: { code: 'not-in-effect' } });
+});
+
+describe('the cause of a rollback', () => {
+  const ending = { by: 'n1', atMs: 0 };
+  const stored = (rollout: object): Rollout => readRollout(JSON.stringify(rollout)) ?? assert.fail('unreadable');
+
+  test('goes from the answer of a node to the stored outcome, whatever the sentence says', () => {
+    const cause = { code: 'other', rejected: { line: 7, reason: 'anna rolled it back' } } as const;
+    const answers = new Map([
+      [3, { id: 'r', stage: 0, state: 'failed', detail: 'anna rolled it back', cause } as const],
+    ]);
+    const checking = { ...ROLLOUT, stage: 0 };
+    const undoing = stored(steered(checking, steer(checking, { ...SEEN, answers }) ?? assert.fail(), ending));
+    const end = steer(undoing, { ...SEEN, answers: answered(0, 'back') }) ?? assert.fail();
+    assert.deepEqual(rollbackCauseIn(stored(steered(undoing, end, ending)).outcome ?? assert.fail()), {
+      code: 'other',
+      rejected: { line: 7, reason: 'n3: anna rolled it back' },
+    });
+  });
+
+  test('is read from the sentence in a record without it, or with a code of a newer release', () => {
+    for (const cause of [undefined, { code: 'future' }]) {
+      const outcome = { kind: 'reverted', reason: 'nobody confirmed it in time', cause, ...ending };
+      assert.equal(rollbackCauseIn(stored({ ...ROLLOUT, outcome }).outcome ?? assert.fail()).code, 'unconfirmed');
+    }
+  });
 });

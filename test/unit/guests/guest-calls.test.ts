@@ -85,9 +85,9 @@ test('a guest that migrates is told by two nodes, and counts where it runs', () 
   ]) {
     const merged = mergeGuests([
       { ok: true, guests },
-      { ok: false, why: 'pve3 is silent' },
+      { ok: false, why: 'pve3 is silent', nodes: ['pve3'] },
     ]);
-    assert.deepEqual(merged, { guests: [there], missing: ['pve3 is silent'] });
+    assert.deepEqual(merged, { guests: [there], missing: ['pve3 is silent'], missingOn: { pve3: 'pve3 is silent' } });
   }
 });
 

@@ -12,11 +12,12 @@ import {
   setValue,
   withDevice,
 } from '../../../agent/core/conf/index.ts';
+import { rollbackCauseIn } from '../../../agent/core/health/older-findings.ts';
 import { whyNoNewcomer } from '../../../agent/core/pacemaker/fencing/newcomer.ts';
 import { restartRisk, type Ring } from '../../../agent/core/conf/watchdogs/quorum-risk.ts';
 import { secondsOf } from '../../../agent/core/conf/watchdogs/pacemaker-values.ts';
 import { readSbd, type Sbd } from '../../../agent/core/pacemaker/fencing/sbd.ts';
-import { isRefusedForSbd, judgeSelfFencing, whyNotBeside } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { judgeSelfFencing, whyNotBeside } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
 import { fencingTimes } from '../../../agent/core/conf/watchdogs/times.ts';
 import type { Result } from '../../../agent/core/result.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
@@ -189,7 +190,8 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
   assert.match(unfit(sbd({ runs: false }), false, WITH_QDEVICE) ?? '', /Set it to 35/);
 });
 
-void test('only an armed sbd refuses a change, and its refusal is recognised in a record', () => {
+void test('only an armed sbd refuses a change, and its refusal is recognised in an older record', () => {
+  const isRefusedForSbd = (reason: string): boolean => rollbackCauseIn({ reason }).code === 'sbd';
   assert.ok(isRefusedForSbd(`pve2: ${whyNotBeside(sbd(), 'A new key may cause a loss of quorum.')}`));
   assert.ok(!isRefusedForSbd('pve2: the new key in the tree is damaged'));
   for (const own of [null, sbd({ runs: false }), sbd({ hasDisk: true })]) assert.equal(whyNotBeside(own, ''), null);

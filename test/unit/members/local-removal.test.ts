@@ -38,7 +38,7 @@ describe('a canceled removal of the local node', () => {
   test('is rolled back while the other nodes check it', async () => {
     const { readUndo, result } = cancelIn(0, 'standalone');
     await assert.rejects(result, Cancelled);
-    assert.deepEqual(await readUndo(), { by: 'root@pve1', reason: 'it was canceled' });
+    assert.deepEqual(await readUndo(), { by: 'root@pve1', reason: 'it was canceled', cause: { code: 'person' } });
   });
 
   test('succeeds when the node is already leaving', async () => {

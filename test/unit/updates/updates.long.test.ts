@@ -140,7 +140,10 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const node = labNode([['tool', '1']]);
     node.put('etc/apt/sources.list.d/enterprise.list', `deb ${address} bookworm pve-enterprise\n`);
     await node.publish([{ name: 'tool', version: '2' }]);
-    assert.deepEqual(valueOf(readRefresh(await node.sh(REFRESH_SCRIPT))), { problems: [denied] });
+    assert.deepEqual(
+      valueOf(readRefresh(await node.sh(REFRESH_SCRIPT))).problems.map(({ sentence }) => sentence),
+      [denied],
+    );
     assert.deepEqual(valueOf((await node.look()).waiting).updates, [{ name: 'tool', from: '1', to: '2' }]);
     node.put('etc/apt/sources.list', '');
     assert.equal(

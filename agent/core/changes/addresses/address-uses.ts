@@ -4,6 +4,7 @@
  */
 import { hasAddress, parseHostsFile } from '../../conf/hosts-file.ts';
 import { listed } from '../../conf/named-node.ts';
+import { capitalizeCommonWord } from '../../typography.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
 import { resolveIpv4 } from './node-network.ts';
 import type { LinkPlan } from './plan-links.ts';
@@ -97,10 +98,7 @@ function describeUses(uses: readonly Use[]): string {
   );
   const clauses =
     all.length > DESCRIBED_USES ? [...all.slice(0, DESCRIBED_USES), `${all.length - DESCRIBED_USES} more`] : all;
-  // The names of nodes and programs keep their case.
-  return clauses
-    .join('; ')
-    .replace(/^(the|its|some|guest|version) /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+  return capitalizeCommonWord(clauses.join('; '));
 }
 
 /** FNV-1a */

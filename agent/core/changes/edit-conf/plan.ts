@@ -69,6 +69,8 @@ export interface ApplyPlan extends WithDependents {
     readonly silent: boolean;
     /** How to avoid the restart, or what else a person has to do; null when neither applies. */
     readonly advice: string | null;
+    /** The changes of a series differ only in their node. Missing from older agents. */
+    readonly series?: string;
   }[];
   readonly nodes: readonly PlannedNode[];
   /** Missing from older agents. `warnings` repeats those that get worse. */
@@ -77,6 +79,8 @@ export interface ApplyPlan extends WithDependents {
   readonly findings?: readonly ReportedFinding[];
   readonly timeline?: FailureTimeline | null;
   readonly warnings: readonly string[];
+  /** The warnings that repeat `findings`, with their rules, and the one that repeats `method`, with none. Missing from older agents. */
+  readonly repeats?: readonly { readonly warning: string; readonly rules: readonly string[] }[];
   /** The cluster's file has changed since the person opened it, and `text` contains both changes. */
   readonly merged: boolean;
 }
@@ -150,13 +154,20 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const method = methodOn(wantedMethod, status);
   // The review's refusals rest on the last reports. The plan has just judged those itself, or asks the nodes next.
   const findings = review.problems.filter(({ severity }) => severity !== 'error');
+  // The list of changes tells which of them need a restart.
+  const ofFindings = groupProblems(
+    findings.filter((found) => found.severity === 'warning' && !isAboutReload(found)),
+  ).map((group) => ({ warning: formatGroup(group), rules: [group.lead, ...group.others].map(({ rule }) => rule) }));
+  const ofMethod = methodWarnings(wantedMethod, method, known.hasTree ?? true);
+  // A method other than the wanted one has a reason, which only its warning gives.
+  const repeats = [
+    ...ofFindings,
+    ...(method === wantedMethod ? ofMethod.map((warning) => ({ warning, rules: [] })) : []),
+  ];
   const warnings = [
     ...waitingWarning(waiting, edits.nodes),
-    // The list of changes tells which of them need a restart.
-    ...groupProblems(findings.filter((finding) => finding.severity === 'warning' && !isAboutReload(finding))).map(
-      formatGroup,
-    ),
-    ...methodWarnings(wantedMethod, method, known.hasTree ?? true),
+    ...ofFindings.map(({ warning }) => warning),
+    ...ofMethod,
     ...(version > highestVersion(known) + 1 ? [`config_version skips ahead to ${raised.version}.`] : []),
   ];
   return ok({
@@ -167,8 +178,8 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
     text: raised.text,
     method,
     changes: changes.map((change) => {
-      const { sentence, effect, advice } = change;
-      return { sentence, effect, silent: isSilent(change), advice };
+      const { sentence, effect, advice, series } = change;
+      return { sentence, effect, silent: isSilent(change), advice, ...(series !== undefined && { series }) };
     }),
     nodes: status.members.map((member) =>
       after.nodelist.some(({ nodeId }) => nodeId === member.nodeId)
@@ -179,6 +190,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
     findings: findings.map(toReportedFinding),
     timeline: review.timeline,
     warnings,
+    repeats,
     merged: merged.value.merged,
   });
 }

@@ -19,6 +19,7 @@ import { unifiedDiff } from './unified-diff.ts';
 interface LivePlan {
   readonly method: Method;
   readonly nodes: readonly { readonly name: string; readonly effect: string }[];
+  /** Without those that repeat a finding of the review, which the report makes itself. */
   readonly warnings: readonly string[];
   readonly confirmWithinS: number;
 }
@@ -36,14 +37,15 @@ export type ReportedAdvice = Omit<Advice, 'actions' | 'fix'>;
 /** Leaves out what only the editor can use. */
 export const toReportedAdvice = ({ actions: _actions, fix: _fix, ...advice }: Advice): ReportedAdvice => advice;
 
-export type ReportedFinding = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why'>;
+export type ReportedFinding = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why' | 'advice'>;
 
-export const toReportedFinding = ({ line, message, rule, severity, why }: Diagnostic): ReportedFinding => ({
+export const toReportedFinding = ({ advice, line, message, rule, severity, why }: Diagnostic): ReportedFinding => ({
   rule,
   severity,
   line,
   message,
   why,
+  ...(advice !== undefined && { advice }),
 });
 
 export interface ChangeReport {
@@ -114,7 +116,7 @@ export function buildChangeReport({ after, before, facts: known, live, names }: 
     consequences: canCompare ? consequences : [],
     timeline: canCompare ? timeline : null,
     findings: findings.map(toReportedFinding),
-    warnings: live?.warnings.filter((warning) => !findings.some(({ message }) => warning.includes(message))) ?? [],
+    warnings: live?.warnings ?? [],
     advice: advice.map(toReportedAdvice),
     restarts: method === null ? [] : [describeRestarts(method, facts), ...listExceptions(live?.nodes ?? [])],
     rollback: canCompare ? describeRollback({ ...rollback, method: methodOfChange(after, before, facts) }, facts) : [],

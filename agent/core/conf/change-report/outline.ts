@@ -61,7 +61,7 @@ function listChanges({ changes, diff, findings, method }: ChangeReport): Item[] 
     return [{ text: diff.length === 0 ? 'The files are identical.' : 'No settings are changed.' }];
   const isNew = (advice: string | null, index: number): boolean =>
     changes.findIndex((change) => change.advice === advice) === index &&
-    !findings.some(({ why }) => why.includes(advice ?? ''));
+    !findings.some((finding) => finding.advice === advice);
   return changes.map((change, index) => ({
     text: change.sentence,
     detail: isNew(change.advice, index) ? change.advice : null,

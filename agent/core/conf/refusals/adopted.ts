@@ -6,8 +6,12 @@ import { proxmoxName } from '../named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 
-export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, follow its finding under Health, or remove it from the cluster. If a node is running but cannot join, choose "Repair…" in the app.`;
+const cannotReturn = (names: string, count: number): string =>
+  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's.`;
+
+const WAYS_BACK = `If a node is powered off, follow its finding under Health, or remove it from the cluster. If a node is running but cannot join, choose "Repair…" in the app.`;
+
+export const couldNotReturn = (names: string, count: number): string => `${cannotReturn(names, count)} ${WAYS_BACK}`;
 
 /** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
@@ -22,11 +26,17 @@ export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmo
   );
   const listNames = (nodes: typeof away): string =>
     nodes.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
-  const reason =
+  const objection =
     moved.length === 0
-      ? `${couldNotReturn(listNames(away), away.length)} If a node is off on purpose, mark it so in its menu: the app then allows the changes that it can finish later.`
-      : `Applying a file cannot change the address of an offline node (${listNames(moved)}): the node would not receive the new file. ${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`;
-  return { rule: 'proxmox-node-away', reason, causes: [] };
+      ? {
+          problem: cannotReturn(listNames(away), away.length),
+          advice: `${WAYS_BACK} If a node is off on purpose, mark it so in its menu: the app then allows the changes that it can finish later.`,
+        }
+      : {
+          problem: `Applying a file cannot change the address of an offline node (${listNames(moved)}): the node would not receive the new file.`,
+          advice: `${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`,
+        };
+  return { rule: 'proxmox-node-away', ...objection, causes: [] };
 };
 
 /** `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm). */
@@ -47,7 +57,9 @@ export const changesProxmoxQDevice: RefusalRule = (proposal) => {
   return (
     change && {
       rule: 'proxmox-qdevice',
-      reason: `A QDevice cannot be set up or removed by editing corosync.conf, because its certificates and its service must change too. ${change.remedy}`,
+      problem:
+        'A QDevice cannot be set up or removed by editing corosync.conf, because its certificates and its service must change too.',
+      advice: change.remedy,
       causes: change.causes,
     }
   );
@@ -62,7 +74,8 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
   if (renamed === undefined) return null;
   return {
     rule: 'proxmox-rename',
-    reason: `${names.get(renamed.nodeId) ?? renamed.nodeId} cannot be renamed here. ${PROXMOX_RENAME}`,
+    problem: `${names.get(renamed.nodeId) ?? renamed.nodeId} cannot be renamed here.`,
+    advice: PROXMOX_RENAME,
     causes: changes.filter((change) => 'node' in change && change.node.nodeId === renamed.nodeId),
   };
 };
@@ -77,7 +90,8 @@ export const renamesPacemakerNode: RefusalRule = ({ changes, facts }) => {
   if (facts.pacemaker !== true || cause?.kind !== 'node-renamed') return null;
   return {
     rule: 'pacemaker-rename',
-    reason: `${cause.before.name} cannot be renamed here. ${PACEMAKER_RENAME}`,
+    problem: `${cause.before.name} cannot be renamed here.`,
+    advice: PACEMAKER_RENAME,
     causes: [cause],
   };
 };

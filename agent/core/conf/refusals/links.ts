@@ -1,6 +1,7 @@
 /** Refuses a reload after which two nodes would have no working link. The rule is the same for every kind of cluster. */
 import type { KnownMember } from '../facts.ts';
 import { linksOf, model, type CorosyncConf } from '../model.ts';
+import { objectionText, type Objection } from '../objection.ts';
 import type { ConfDocument } from '../syntax.ts';
 import type { RefusalRule } from './refusal.ts';
 
@@ -32,10 +33,15 @@ export function losesLastLink(before: ConfDocument, after: ConfDocument): (pair:
     links.every((link) => changes(from, link) || changes(to, link));
 }
 
-export const whyLost = (before: ConfDocument): string =>
+const explainLoss = (before: ConfDocument): Objection =>
   linksOf(before).length > 1
-    ? 'the other links are down'
-    : 'the address on the only link would change. Add a second link first, or change the addresses of all nodes together';
+    ? { problem: 'the other links are down' }
+    : {
+        problem: 'the address on the only link would change',
+        advice: 'Add a second link first, or change the addresses of all nodes together',
+      };
+
+export const whyLost = (before: ConfDocument): string => objectionText(explainLoss(before));
 
 const nameOf = ({ name, nodeId }: KnownMember): string => name ?? `node ${nodeId}`;
 
@@ -52,9 +58,11 @@ export const leavesMemberBehind: RefusalRule = ({ before, after, changes, facts:
       return nodeId !== peer.nodeId && loses({ from: nodeId, to: peer.nodeId, links: working.map(({ link }) => link) });
     });
     if (from === undefined) continue;
+    const loss = explainLoss(before);
     return {
       rule: 'member-left-behind',
-      reason: `${nameOf(from)} would no longer reach ${nameOf(peer)}: ${whyLost(before)}`,
+      ...loss,
+      problem: `${nameOf(from)} would no longer reach ${nameOf(peer)}: ${loss.problem}`,
       causes: causes.filter(({ node }) => node.nodeId === peer.nodeId),
     };
   }

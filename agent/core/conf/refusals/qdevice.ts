@@ -18,8 +18,8 @@ export const lacksQDeviceSetup: RefusalRule = (proposal) =>
   proposal.facts.hasTree && addsQDevice(proposal)
     ? {
         rule: 'qdevice-not-set-up',
-        reason:
-          'A QDevice cannot be set up by editing corosync.conf, because the nodes need credentials for it. Use the QDevice action in the app, or run "pvecm qdevice setup".',
+        problem: 'A QDevice cannot be set up by editing corosync.conf, because the nodes need credentials for it.',
+        advice: 'Use the QDevice action in the app, or run "pvecm qdevice setup".',
         causes: proposal.changes.filter((change) => isKeyOf(change, 'quorum.device', 'model')),
       }
     : null;

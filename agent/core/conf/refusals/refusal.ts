@@ -1,12 +1,12 @@
 /** The types that the rules for refusing an edit share. */
 import type { Change, Edit } from '../difference.ts';
 import type { ConfFacts } from '../facts.ts';
+import type { Objection } from '../objection.ts';
 
-export interface Refusal {
+export interface Refusal extends Objection {
   /** Stable name of the rule. */
   readonly rule: string;
-  /** The words of the apply. The first sentence says what is wrong, the others what to do. */
-  readonly reason: string;
+  readonly topic?: 'stall';
   /** The changes that may cause it. */
   readonly causes: readonly Change[];
 }

@@ -1,8 +1,10 @@
 /** The rules by which an apply refuses a file. The plan of an apply runs them, and the editor does so at each key. */
+import { capitalizeCommonWord, withFullStop } from '../../typography.ts';
 import { collector } from '../diagnose.ts';
 import { editOf, placeOfChange } from '../difference.ts';
 import { methodOf, plannedChanges } from '../effects.ts';
 import type { ConfFacts } from '../facts.ts';
+import { objectionText } from '../objection.ts';
 import { causeAmong } from '../restore.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse, placeOfKey, print } from '../syntax.ts';
@@ -24,11 +26,13 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts })
   const step = { before: print(before), after: print(after), restarts };
   const sbd = { runs: true, isEnabled: true, hasDisk: false, isStale: false, timeoutS: watchdog.timeoutS };
   const nodes = [{ node: 'a node', sbd }];
-  const { refusal } =
+  const { objection } =
     watchdog.by === 'sbd'
       ? judgeSelfFencing(ring, step, { keeper: hasTree ? 'agent' : 'administrator', nodes, fencing })
       : checkProxmoxTimeouts(step);
-  return refusal === null ? null : { rule: 'watchdog', reason: refusal, causes: changes };
+  return objection === undefined
+    ? null
+    : { rule: 'watchdog', ...objection, causes: changes, ...(watchdog.by !== 'sbd' && { topic: 'stall' }) };
 };
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
@@ -58,7 +62,7 @@ export const proposalOf = (running: string, text: string, circumstances: Circums
 export function whyRefused(proposal: Proposal, rules = OF_THE_PLAN): string | null {
   for (const rule of rules) {
     const refusal = rule(proposal);
-    if (refusal !== null) return refusal.reason;
+    if (refusal !== null) return objectionText(refusal);
   }
   return null;
 }
@@ -85,13 +89,16 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
     if (refusal === null) continue;
     const cause = causeAmong(refusal.causes, proposal, facts, (undone) => {
       const left = rule(propose(print(undone)));
-      return left === null ? 2 : left.reason === refusal.reason ? 0 : 1;
+      return left === null ? 2 : objectionText(left) === objectionText(refusal) ? 0 : 1;
     });
     const at =
       cause === null
         ? placeOfKey(proposal.after, 'totem', 'config_version')
         : placeOfChange(cause.change, proposal.after);
-    report.error({ rule: refusal.rule, at, ...sentencesOf(refusal.reason), fix: cause?.fix ?? null });
+    // The problem may begin with the name of a node.
+    const message = withFullStop(capitalizeCommonWord(refusal.problem));
+    const why = withFullStop(refusal.advice ?? 'This file would be rejected when you apply it.');
+    report.error({ rule: refusal.rule, at, message, why, fix: cause?.fix ?? null, topic: refusal.topic });
     // The other rules would count the votes of nodes under the wrong ids.
     if (rule === cutsMemberOff) break;
   }
@@ -99,13 +106,4 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
   if (warning !== null) report.warn(warning);
   for (const ofFile of listFileWarnings(proposal)) report.warn(ofFile);
   return found.map((problem) => (problem.severity === 'error' ? { ...problem, isRefusal: true } : problem));
-}
-
-/** A reason may begin with the name of a node, which keeps its spelling. */
-function sentencesOf(reason: string): { readonly message: string; readonly why: string } {
-  const whole = `${reason.replace(/^(the|two|with|both) /, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.$/, '')}.`;
-  const end = whole.indexOf('. ');
-  return end < 0
-    ? { message: whole, why: 'This file would be rejected when you apply it.' }
-    : { message: whole.slice(0, end + 1), why: whole.slice(end + 2) };
 }

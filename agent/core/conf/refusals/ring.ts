@@ -27,12 +27,13 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts }) => {
     return change.kind === 'node-removed'
       ? {
           rule: 'member-removed',
-          reason: `${name} is online: it would be cut off from the cluster. Use the node's Remove action in the app${alternative}.`,
+          problem: `${name} is online: it would be cut off from the cluster.`,
+          advice: `Use the node's Remove action in the app${alternative}.`,
           causes: [change],
         }
       : {
           rule: 'member-renumbered',
-          reason: `the nodeid of ${name} would change from ${member.nodeId} to ${change.node.nodeId ?? 'none'}: a running node cannot change its ID`,
+          problem: `the nodeid of ${name} would change from ${member.nodeId} to ${change.node.nodeId ?? 'none'}: a running node cannot change its ID`,
           causes: [change],
         };
   }
@@ -64,10 +65,11 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   const lowered = hasTree && !restarts ? loweredVotes(ring) : null;
   if (lowered !== null && isMajority(present, lowered)) return null;
   const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and this change would not restore it';
-  const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : `. ${describeQuorumRecovery(proxmox === true)}`;
+  const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : describeQuorumRecovery(proxmox === true);
   return {
     rule: 'quorum-lost',
-    reason: `the cluster ${missing}: ${needed} votes would be needed, and the online nodes have ${present}${advice}`,
+    problem: `the cluster ${missing}: ${needed} votes would be needed, and the online nodes have ${present}`,
+    ...(advice !== '' && { advice }),
     causes: changes.filter(changesVotes),
   };
 };
@@ -78,7 +80,7 @@ function wayOut(ring: KnownRing): string {
   if (away.length === 0) return '';
   const them = away.length === 1 ? 'it' : 'them together';
   const command = `pvecm delnode ${quoteAll(away)}${ring.quorum.quorate && !mayGoOnElsewhere(ring) ? '' : ' --off'}`;
-  return `. If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} powered off permanently, remove ${them}: ${command}`;
+  return `If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} powered off permanently, remove ${them}: ${command}`;
 }
 
 /** A cluster that has this fault already can still be changed. Its check-up reports the fault. */
@@ -86,5 +88,5 @@ export const allowsTwoQuorums: RefusalRule = ({ before, after, changes, facts: {
   const fault = twoQuorumsOf(model(after), dialect);
   return fault === null || twoQuorumsOf(model(before), dialect) !== null
     ? null
-    : { rule: 'two-quorums', reason: `${fault.clause}. ${fault.remedy}`, causes: changes.filter(changesVotes) };
+    : { rule: 'two-quorums', problem: fault.clause, advice: fault.remedy, causes: changes.filter(changesVotes) };
 };

@@ -48,7 +48,7 @@ export function checkRings({ document, dialect }: Subject, report: Report): void
       rule: 'nodelist-missing',
       at: lineRange(document, 1),
       message: 'The file has neither a nodelist nor an interface section.',
-      why,
+      why: 'Corosync 2 rejects the file at startup.',
     });
   const third =
     numbered.find(({ value }) => (wholeNumber(value) ?? 2) > 1) ??
@@ -58,7 +58,7 @@ export function checkRings({ document, dialect }: Subject, report: Report): void
       rule: 'link-number',
       at: valueRange(third),
       message: 'Corosync 2 supports only rings 0 and 1.',
-      why,
+      why: 'Corosync 2 rejects the file at startup.',
     });
   const mode = entryAt(document, 'totem', 'rrp_mode');
   const hasSecond =

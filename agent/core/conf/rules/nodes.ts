@@ -1,4 +1,5 @@
 /** Rules for the nodelist. */
+import { capitalize } from '../../typography.ts';
 import { familyOf, isIpv6, readIpv4 } from '../address.ts';
 import { linkOfKey, linksOf, model } from '../model.ts';
 import { type StoredNode, storedNodes } from '../cmap.ts';
@@ -105,7 +106,7 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
         rule: 'link-number',
         at: nameRange(entry),
         message: 'The link number must be from 0 to 7.',
-        why: 'Corosync rejects the file.',
+        why: 'Corosync rejects the file at startup.',
       });
     } else checkAddress(entry, report);
   }
@@ -296,8 +297,7 @@ function checkFamilies(
 }
 
 /** Begins a sentence. A name keeps its spelling. */
-const asSubject = (stored: StoredNode): string =>
-  stored.node.name ?? whoIs(stored).replace(/^./, (letter) => letter.toUpperCase());
+const asSubject = (stored: StoredNode): string => stored.node.name ?? capitalize(whoIs(stored));
 
 /** Nodes are usually numbered by their position, so the node that breaks that order gets the ID of its position. */
 function renumbering(listed: readonly StoredNode[], first: StoredNode, second: StoredNode): Fix | null {

@@ -1,4 +1,5 @@
 /** Rules for settings that Corosync accepts, but that its manual, pcs, Proxmox VE or SUSE advise against. None is an error. */
+import { capitalize } from '../../typography.ts';
 import { transportOf } from '../defaults.ts';
 import { model, wholeNumber } from '../model.ts';
 import { normalizeSwitch } from '../qdevice-faults.ts';
@@ -21,7 +22,7 @@ function checkManagedFile({ document }: Subject, report: Report): void {
   for (const { kind, line, text } of document.lines) {
     const found = kind === 'comment' ? MANAGED.exec(text) : null;
     if (found === null) continue;
-    const tool = (found[1] ?? found[2] ?? '').toLowerCase().replace(/^./, (letter) => letter.toUpperCase());
+    const tool = capitalize((found[1] ?? found[2] ?? '').toLowerCase());
     return report.info({
       rule: 'managed-file',
       at: lineRange(document, line),

@@ -54,6 +54,10 @@ export interface Diagnostic extends Range {
   readonly isRefusal?: true;
   /** The directory that is missing. */
   readonly folder?: string;
+  /** Set where the rule alone does not tell that it is about the time until a new membership forms, or about a changed nodeid. */
+  readonly topic?: 'stall' | 'nodeid';
+  /** The advice of the change that it is about, where `why` ends with that. */
+  readonly advice?: string;
 }
 
 export interface Mistake {
@@ -65,6 +69,7 @@ export interface Mistake {
   /** Tried in order when `fix` is missing or would cause another error. */
   readonly fallbacks?: readonly Fix[];
   readonly timeBomb?: boolean;
+  readonly topic?: 'stall' | undefined;
   readonly rejectedBy?: OtherReader;
   readonly folder?: string | undefined;
 }

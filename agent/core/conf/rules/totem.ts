@@ -77,7 +77,7 @@ function checkInterfaces({ document, dialect }: Subject, transport: string, repo
         rule: 'link-number',
         at: valueRange(link),
         message: 'The link number must be from 0 to 7.',
-        why: 'Corosync rejects the file.',
+        why: 'Corosync rejects the file at startup.',
       });
     }
     const ringnumber = find('ringnumber');

@@ -5,7 +5,7 @@ import type { ArmedWatchdog } from '../facts.ts';
 import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
 import type { ConfStep } from './quorum-risk.ts';
-import { SAFE, type FencingRisk } from './self-fencing.ts';
+import { refused, SAFE, type FencingRisk } from './self-fencing.ts';
 import { fencingTimes } from './times.ts';
 
 /** CLIENT_WATCHDOG_TIMEOUT in watchdog-mux.c. */
@@ -46,9 +46,10 @@ export function checkProxmoxTimeouts(step: Pick<ConfStep, 'after' | 'before'>): 
   const lowered = recoveryMs(setValue(step.after, 'totem', 'token_coefficient', String(LOW_COEFFICIENT)));
   const helps = lowered < ms && lowered <= RECOVERY_LIMITS_S.most * 1000;
   const keys = model(parse(step.after)).totem.consensus ? 'token and consensus' : 'token';
-  const slow = `After a node failure, the cluster would stall for ${Math.ceil(ms / 1000)} s (token plus consensus), and HA fences healthy nodes after 60 s. ${advice} Lower ${keys}${helps ? `, or set token_coefficient to ${LOW_COEFFICIENT}` : ''}.`;
+  const slow = `After a node failure, the cluster would stall for ${Math.ceil(ms / 1000)} s (token plus consensus), and HA fences healthy nodes after 60 s.`;
+  const remedy = `${advice} Lower ${keys}${helps ? `, or set token_coefficient to ${LOW_COEFFICIENT}` : ''}.`;
   const isRefused = ms > RECOVERY_LIMITS_S.most * 1000 && !isJoin(step);
-  return isRefused ? { refusal: slow, warnings: [] } : { refusal: null, warnings: [slow] };
+  return isRefused ? refused(slow, remedy) : { refusal: null, warnings: [`${slow} ${remedy}`] };
 }
 
 /** The fixed parts of a rollback, in seconds. `npm run bench -- apply` measures their sum. */
@@ -82,5 +83,5 @@ export function whyRollbackTooLate(confs: readonly string[], graceS: number): st
   const worstS = worstRollbackS(confs, graceS);
   return worstS + MARGIN_S <= PROXMOX_WATCHDOG.timeoutS
     ? null
-    : `If this change broke cluster communication, the rollback could take ${worstS} s. HA fences a node after 60 s, which leaves no safe margin. Disarm HA for this change.`;
+    : `If this change broke cluster communication, the rollback could take ${worstS} s. HA fences a node after 60 s, which leaves no safe margin.`;
 }

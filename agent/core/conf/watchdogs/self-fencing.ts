@@ -1,5 +1,6 @@
 /** Decides whether a change of corosync.conf may make a healthy node reset itself through sbd. Pure. */
 import type { ArmedWatchdog } from '../facts.ts';
+import { objectionText, type Objection } from '../objection.ts';
 import { describeProperty, namesToSet, type ClusterProperties, type FencingProperty } from './fencing-properties.ts';
 import { sbdNodesOf, type NodeSbdSetup, type PacemakerFencing } from './fencing-setup.ts';
 import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
@@ -37,10 +38,18 @@ export interface Watchdogs {
 export interface FencingRisk {
   /** Sentences for a person; null when the change is safe. */
   readonly refusal: string | null;
+  /** The parts of the refusal, for the editor. */
+  readonly objection?: Objection;
   readonly warnings: readonly string[];
 }
 
 export const SAFE: FencingRisk = { refusal: null, warnings: [] };
+
+export const refused = (problem: string, advice: string): FencingRisk => ({
+  refusal: objectionText({ problem, advice }),
+  objection: { problem, advice },
+  warnings: [],
+});
 
 /** Without a disk, sbd resets a node that lost quorum. It ignores maintenance mode (compute_status in sbd-pacemaker.c). */
 export const isArmed = (sbd: SbdState | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
@@ -60,9 +69,6 @@ function describeSwitchingOff(cib: ClusterProperties | undefined): string {
   const properties = [...assign('enabled', 'false'), ...assign('watchdog-timeout', '0')].join(' and ');
   return `To make this change anyway, disable sbd first: set ${properties} in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.`;
 }
-
-/** Tells whether sbd is the reason why a change was refused. */
-export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after /.test(reason);
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
 export const whyNotBeside = (sbd: SbdState | null, harm: string, cib?: ClusterProperties): string | null =>
@@ -98,11 +104,11 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, watchdogs: Watchdog
     .sort((one, other) => one.sbd.timeoutS - other.sbd.timeoutS);
   if (weakest === undefined) return SAFE;
   const { timeoutS } = weakest.sbd;
-  const refused = (refusal: string): FencingRisk => ({ refusal, warnings: [] });
   const risk = nodes.some(({ sbd }) => isArmed(sbd)) ? quorumRisk(ring, step) : null;
   if (risk !== null)
     return refused(
-      `This change may cause a loss of quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${describeSwitchingOff(cib)}`,
+      `This change may cause a loss of quorum: ${risk}.`,
+      `${cannotBeDisarmed(timeoutS)} ${describeSwitchingOff(cib)}`,
     );
   const old = fencingTimes({ conf: step.before });
   const next = fencingTimes({ conf: step.after });
@@ -110,12 +116,14 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, watchdogs: Watchdog
   const qdeviceGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
   if ((qdeviceGrows || step.restarts) && distrustsQDevice(timeoutS, next.witnessS))
     return refused(
-      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${describeLongerWatchdog(step, watchdogs)}`,
+      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}.`,
+      describeLongerWatchdog(step, watchdogs),
     );
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
   if (stale !== undefined && qdeviceGrows)
     return refused(
-      `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync on that node first.'}`,
+      `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown.`,
+      keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync on that node first.',
     );
   // token + consensus may exceed the watchdog timeout: sbd keeps feeding it while a membership forms (test/servers/sbd-token.story.ts).
   return SAFE;

@@ -1,6 +1,7 @@
 /** Answers whether a new connection would reach a port of a node, from the rules of that node. */
 import { addressBits } from '../../conf/address.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { withoutFullStop } from '../../typography.ts';
 import {
   ICMP,
   ICMPV6,
@@ -80,7 +81,12 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
     // on any interface.
     iface: near[0]?.iface,
   });
-  const why = by === null ? `no rule matches, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
+  const why =
+    by === null
+      ? `no rule matches, and policy_in is ${action}`
+      : by.why === undefined
+        ? placeOf(by)
+        : withoutFullStop(by.why);
   const perhaps = unless === null ? '' : ` ${placeOf(unless)} may change the result: ${conditionOf(unless)}.`;
   return ok({
     action,

@@ -1,6 +1,5 @@
 /** Ceph can do without the node's daemons. */
 import { cephMayStop, mayRunCeph, type StoppingDaemons } from '../../ceph/gates.ts';
-import { uncleanIn } from '../../ceph/maps.ts';
 import type { CephAnswer } from '../../ceph/script.ts';
 import { listed } from '../../conf/named-node.ts';
 import { costs, fact, prevents } from '../reasons.ts';
@@ -43,7 +42,7 @@ export const ceph: Gate<CephAnswer<StoppingDaemons>> = {
       return [
         prevents('ceph', answer.kind === 'no' ? 'Ceph needs the node' : "Ceph's state is unknown", answer.reason),
       ];
-    const { degraded, errors, flags, running } = answer;
+    const { degraded, errors, flags, running, uncleanGroups } = answer;
     const against = [
       ...flags.map(flagFinding),
       ...errors.map(({ code, message }) =>
@@ -54,9 +53,7 @@ export const ceph: Gate<CephAnswer<StoppingDaemons>> = {
           `Repair it, or mute it with "ceph health mute ${code}".`,
         ),
       ),
-      ...(degraded === null
-        ? []
-        : [{ ...costs('ceph', 'Ceph is not clean', degraded), progress: -uncleanIn(degraded) }]),
+      ...(degraded === null ? [] : [{ ...costs('ceph', 'Ceph is not clean', degraded), progress: -uncleanGroups }]),
     ];
     if (against.some(({ severity }) => severity === 'error')) return against;
     const daemons = listed(running) || "the node's daemons, which are already down";

@@ -24,7 +24,8 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
     return [{ ...finding, ends: 'itself', progress: ticks, isQuiet: true }];
   }
   if (id === null || error === null) return [];
-  const reason = error
+  const toolError = error;
+  const reason = toolError
     .replace(/\s+/g, ' ')
     .replace(/[. ]+$/, '')
     .slice(-300);

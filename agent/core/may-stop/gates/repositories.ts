@@ -1,5 +1,5 @@
 /** apt has accepted every repository. Only a refresh of the lists tells that, and a gate changes nothing, so it reads the run's last one. */
-import { readRefresh, REFRESH_SCRIPT } from '../../updates/refresh.ts';
+import { readRefresh, REFRESH_SCRIPT, type FailedRepository } from '../../updates/refresh.ts';
 import { costs } from '../reasons.ts';
 import { wholeOutput, type Gate } from './gate.ts';
 
@@ -14,21 +14,21 @@ ${REFRESH_SCRIPT}
 ) > "$file"
 cat "$file"`;
 
-export const repositories: Gate<readonly string[]> = {
+export const repositories: Gate<readonly FailedRepository[]> = {
   before: 'update',
   unknown: (name) => `The state of the repositories on ${name} is unknown`,
 
   ask: async ({ node }) => {
     const printed = await wholeOutput(node, `${FILE}\n[ ! -e "$file" ] || cat "$file"`);
     const refreshed = printed === '' ? null : readRefresh(printed);
-    return refreshed?.ok === false ? [refreshed.error] : (refreshed?.value.problems ?? []);
+    return refreshed?.ok === false ? [{ address: null, sentence: refreshed.error }] : (refreshed?.value.problems ?? []);
   },
 
   // The other nodes usually have the same repositories, so one answer of the person serves them all.
   judge: (problems, { name }) =>
-    problems.map((problem) => ({
-      ...costs('repository', 'a repository has failed', `On ${name}, ${problem}`),
-      key: `repository:${/\b[a-z+]+:\/\S*?(?=,? )/.exec(problem)?.[0] ?? name}`,
+    problems.map(({ address, sentence }) => ({
+      ...costs('repository', 'a repository has failed', `On ${name}, ${sentence}`),
+      key: `repository:${address ?? name}`,
       ends: 'never',
       isOfRefresh: true,
     })),

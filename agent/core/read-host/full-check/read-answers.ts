@@ -24,6 +24,7 @@ import { textOf, type Answer, type Answers } from '../../tool-output/sections.ts
 import { forbiddingSetting } from '../../tool-output/ssh-forwarding.ts';
 import { readVmSupport } from '../../tool-output/vm-support.ts';
 import { messageOf } from '../../result.ts';
+import { lowerFirst } from '../../typography.ts';
 import { readVersions } from '../../updates/versions.ts';
 import { readNetwork } from './network-questions.ts';
 import { readBackups, readReplication } from './proxmox-jobs.ts';
@@ -47,7 +48,7 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
     try {
       return reason === null ? knownOrAbsent(parse(text(name)), atMs) : unreadable(reason, atMs);
     } catch (error) {
-      return unreadable(messageOf(error).replace(/^The /, 'the '), atMs);
+      return unreadable(lowerFirst(messageOf(error)), atMs);
     }
   }
   const readWait = (flushes: string | null) =>

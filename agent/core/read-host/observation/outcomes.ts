@@ -41,8 +41,10 @@ export function haFilesInterval(last: Observation): number {
 /** fail2ban bans an address after five refused logins in ten minutes. */
 const BAN = { refusals: 5, windowMs: 600_000 } as const;
 
+const isRefusal = (stderr: string): boolean => stderr.includes('Permission denied');
+
 export const hasRefusedLogin = ({ peerLogins }: Observation): boolean =>
-  peerLogins?.state === 'known' && peerLogins.value.some(({ error }) => error?.includes('Permission denied'));
+  peerLogins?.state === 'known' && peerLogins.value.some(({ error }) => isRefusal(error ?? ''));
 
 /** `refusedAtMs`: the tests that were refused since the last good one. The schedule leaves one test for "Check again". */
 export const mayTestLogins = (refusedAtMs: readonly number[], nowMs: number, isRequested: boolean): boolean =>
@@ -54,7 +56,7 @@ function loginInterval({ atMs, peerLogins, pmxcfsView }: Observation): number {
   const errors = (valueOf(peerLogins) ?? []).flatMap(({ error }) => error ?? []);
   if (peerLogins.state !== 'known' || errors.length === 0) return SLOW_S;
   if (peerLogins.atMs === peerLogins.sinceMs) return CONFIRM_S;
-  return errors.some((error) => error.includes('Permission denied')) ? SLOW_S : 45;
+  return errors.some(isRefusal) ? SLOW_S : 45;
 }
 
 function logInterval(last: Observation): number {

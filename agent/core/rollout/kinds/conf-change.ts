@@ -78,7 +78,12 @@ function taskOf({
   rename,
   version,
 }: ConfChange): ReturnType<KindWords<ConfChange>>['task'] {
-  if (leaving.length > 0) return { kind: 'remove-node', title: `Remove ${joinNames(leaving)} from the cluster` };
+  if (leaving.length > 0)
+    return {
+      kind: 'remove-node',
+      title: `Remove ${joinNames(leaving)} from the cluster`,
+      leaving: leaving.map(({ name }) => name),
+    };
   if (rename !== undefined) return { kind: 'rename-node', title: `Rename ${rename.from} to ${rename.to}` };
   if (move !== undefined)
     return {

@@ -21,7 +21,7 @@ export type KindWords<Change> = (
   /** For whoever has to wait for its end. */
   readonly underWay: string;
   /** Its entry in the log of tasks. */
-  readonly task: { readonly kind: string; readonly title: string };
+  readonly task: { readonly kind: string; readonly title: string; readonly leaving?: string[] };
   /** When every node has rolled back. */
   readonly rolledBack: string;
 };

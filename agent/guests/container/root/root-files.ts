@@ -132,7 +132,8 @@ export class RootFiles {
       return ok(null);
     } catch (error) {
       // Node ends its message with the call and the path on the node.
-      return err(`${path} in the container could not be changed: ${messageOf(error).replace(/, \w+(?: '.*)?$/s, '')}`);
+      const toolError = messageOf(error);
+      return err(`${path} in the container could not be changed: ${toolError.replace(/, \w+(?: '.*)?$/s, '')}`);
     }
   }
 

@@ -6,10 +6,10 @@ import { formatCidr } from '../../../../agent/core/changes/addresses/cidr.ts';
 import { listFollowUps, type AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { HostStep, StepContext } from '../adopted/membership/procedure.ts';
 import { LEASE_S } from '../adopted/trial/lease.ts';
+import { LinkDown } from '../adopted/trial/trial-host.ts';
 import type { AddressCluster, CompareHealth } from './address-cluster.ts';
 import { recordOutcomes, type TestOutcomes } from './address-outcomes.ts';
 import type { AddressTrial, TrialNode } from './address-trial.ts';
@@ -32,7 +32,8 @@ function formatCommands(nodes: readonly TrialNode[], commands: (move: Move) => r
 
 const waitForLink = (trial: AddressTrial, link: number): Promise<void> =>
   trial.ask(`wait_for_link ${link} ${LINK_S}`).catch((error: unknown) => {
-    if (!messageOf(error).includes('has not connected')) throw error;
+    const failures: unknown = error instanceof Error && error.cause;
+    if (!Array.isArray(failures) || !failures.some((failure) => failure instanceof LinkDown)) throw error;
     const advice = 'Check the cables, VLANs and firewalls between these nodes.';
     throw new Error(`${fullSentence(error)} ${advice}`, { cause: error });
   });

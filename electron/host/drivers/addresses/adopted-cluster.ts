@@ -65,9 +65,8 @@ async function checkHa(survey: Survey, isArmed: boolean, { files, spare }: Addre
     after: spare === null ? files[3] : files[2],
     restarts: false,
   };
-  const tooLate = isArmed ? whyNotWhileArmed(survey, step) : null;
-  if (tooLate === null) return checkWatchdogs(survey, step);
-  const detail = tooLate.replace('Disarm HA for this change.', 'Disarm HA on the High availability page first.');
+  const detail = isArmed ? whyNotWhileArmed(survey, step, 'Disarm HA on the High availability page first.') : null;
+  if (detail === null) return checkWatchdogs(survey, step);
   return [{ id: 'watchdog', title: 'No node fences itself', state: 'fail', detail }];
 }
 

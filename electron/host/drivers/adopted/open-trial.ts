@@ -68,7 +68,16 @@ async function findOpenTrial({ fleet, history }: Context, clusterId: string): Pr
     baseline,
     texts: baseline ?? { before, after },
     ended: (outcome, reason, by) =>
-      history.add(survey.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after }),
+      history.add(survey.view.name, {
+        ...applyOf(meta),
+        endedMs: Date.now(),
+        outcome,
+        reason,
+        ...(outcome === 'reverted' && { cause: { code: 'person' } }),
+        by,
+        before,
+        after,
+      }),
   };
 }
 

@@ -42,11 +42,17 @@ export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonl
 }
 
 /** Why this trial is refused while HA of Proxmox VE stays armed, or null. */
-export function whyNotWhileArmed({ status }: { readonly status: Ring }, step: ConfStep): string | null {
+export function whyNotWhileArmed(
+  { status }: { readonly status: Ring },
+  step: ConfStep,
+  advice = 'Disarm HA for this change.',
+): string | null {
   if (step.restarts)
-    return 'Corosync restarts for this change, and again for its rollback. That may take longer than the 60 s after which HA fences a node. Disarm HA for this change.';
+    return `Corosync restarts for this change, and again for its rollback. That may take longer than the 60 s after which HA fences a node. ${advice}`;
   const { after, before } = step;
-  return quorumRisk(status, step) === null ? null : whyRollbackTooLate([before, after], graceS(before, after, true));
+  const tooLate =
+    quorumRisk(status, step) === null ? null : whyRollbackTooLate([before, after], graceS(before, after, true));
+  return tooLate === null ? null : `${tooLate} ${advice}`;
 }
 
 /** pmxcfs gives the file to every online node, but only those that the app is connected to get a rollback timer. */

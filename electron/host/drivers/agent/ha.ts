@@ -1,4 +1,5 @@
 /** High availability (HA) of a cluster with our agent, which drives Pacemaker. */
+import { withoutFlags } from '../../../../agent/core/health/older-findings.ts';
 import { until } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
@@ -8,18 +9,9 @@ import { author } from '../../author.ts';
 import type { Answers, ClusterDriver, Starts, DriverContext } from '../driver.ts';
 import { cancellable, memberOf } from './members.ts';
 
-// Agents of all releases word their checks for the command line. The window has fields in place of its flags.
-
+/** The window has fields in place of the flags of the command line. */
 export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
-  checks.map((check) => ({ ...check, detail: withoutFlags(check.detail) }));
-
-const withoutFlags = (detail: string): string =>
-  detail
-    .replace(/Add --fence watchdog, which sets it\./, 'Select watchdog fencing, which sets it.')
-    .replace(/ ?Add --fence .*$/s, '')
-    .replace(/(?:: pvecm qdevice setup ADDRESS| with "pvecm qdevice setup ADDRESS"\.)$/, '.')
-    // Earlier agents said this of the nodes that lack it.
-    .replace(/^(It|fence_\w+) is installed on /, '$1 will be installed on ');
+  checks.map((check) => ({ ...check, detail: check.detailInApp ?? withoutFlags(check.detail) }));
 
 export async function haState({ fleet }: DriverContext, clusterId: string): Promise<HaView> {
   const member = memberOf(fleet, clusterId);

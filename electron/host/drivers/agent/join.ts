@@ -202,7 +202,7 @@ export async function membersChecks(
 
 /** Adds the name of the host to a check, when there are several hosts. */
 const ofHost = (check: Check, name: string | null): Check =>
-  name === null ? check : { ...check, id: `${check.id}-${name}`, title: `${name}: ${check.title}` };
+  name === null ? check : { ...check, id: `${check.id}-${name}`, title: `${name}: ${check.title}`, host: name };
 
 /** The cluster knows which of the newcomer's guests need another number. */
 const withArrival = (check: Check, arrival: readonly string[]): Check =>

@@ -104,7 +104,7 @@ export async function listHostGuests({ fleet }: DriverContext, hostId: string): 
 
 type GuestListing =
   | { readonly ok: true; readonly guests: readonly GuestView[] }
-  | { readonly ok: false; readonly why: string };
+  | { readonly ok: false; readonly why: string; readonly nodes: readonly string[] };
 
 /**
  * Merges the answers of the nodes. Two nodes may report a guest that migrates at this moment: then the one that runs it is right.
@@ -119,6 +119,9 @@ export function mergeGuests(answers: readonly GuestListing[]): ClusterGuests {
   return {
     guests: guests.map((guest) => (guest.isTemplate ? withClones(guest, guests) : guest)),
     missing: answers.flatMap((answer) => (answer.ok ? [] : [answer.why])),
+    missingOn: Object.fromEntries(
+      answers.flatMap((answer) => (answer.ok ? [] : answer.nodes.map((node) => [node, answer.why]))),
+    ),
   };
 }
 
@@ -135,12 +138,12 @@ export const nodeOf = ({ entry, report }: RemoteHost): string => report?.hostnam
 
 async function ask(host: RemoteHost, nodes: readonly string[]): Promise<GuestListing> {
   const node = nodeOf(host);
-  if (host.client === null) return { ok: false, why: agentUnreachable(node) };
+  if (host.client === null) return { ok: false, nodes, why: agentUnreachable(node) };
   if (!host.client.can('guests'))
-    return { ok: false, why: `The agent on ${node} is too old to report guests. Upgrade it.` };
+    return { ok: false, nodes, why: `The agent on ${node} is too old to report guests. Upgrade it.` };
   try {
     return { ok: true, guests: await host.client.guests(nodes) };
   } catch (error) {
-    return { ok: false, why: `The guests on ${node} cannot be read: ${messageOf(error)}` };
+    return { ok: false, nodes, why: `The guests on ${node} cannot be read: ${messageOf(error)}` };
   }
 }

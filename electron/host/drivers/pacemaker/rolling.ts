@@ -4,7 +4,8 @@ import { textOf } from '../../../../agent/core/tool-output/sections.ts';
 import { withMachineObstacles } from '../../../../agent/core/pacemaker/machine-files.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../../agent/core/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok } from '../../../../agent/core/result.ts';
-import { sentence, type SeenNode } from '../../../../agent/core/rolling/facts.ts';
+import { type SeenNode } from '../../../../agent/core/rolling/facts.ts';
+import { withFullStop } from '../../../../agent/core/typography.ts';
 import type { HaView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../read-host/ask-members.ts';
@@ -76,7 +77,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
     const names = new Map([...looks].map(([name, look]) => [linesOf(look, 'name')[0] ?? name, name]));
     const ha = await askPacemakerHa(fleet, clusterId).then(
       (answer) => (answer === null ? err('Pacemaker is not running on any node.') : ok(renamed(answer.view, names))),
-      (error: unknown) => err(sentence(`The state of Pacemaker is unknown: ${messageOf(error)}`)),
+      (error: unknown) => err(withFullStop(`The state of Pacemaker is unknown: ${messageOf(error)}`)),
     );
     const machines = (ha.ok ? ha.value.resources : []).filter(({ name }) => name.endsWith(':VirtualDomain'));
     const managedOn = (node: string): number => machines.filter(({ nodes }) => nodes.includes(node)).length;

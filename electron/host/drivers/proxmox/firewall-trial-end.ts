@@ -2,11 +2,13 @@
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
+import { withFullStop } from '../../../../agent/core/typography.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../adopted/survey.ts';
 import { onAll } from '../adopted/on-nodes.ts';
 import { confirmTrial } from '../adopted/trial/trial-end.ts';
 import type { TrialState } from '../../../../agent/core/health/observation/trial-state.ts';
+import { oneLine } from '../adopted/trial/trial-host.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../adopted/trial/trial.ts';
 import { whyNoNewLogin } from '../../fleet/new-connection.ts';
 
@@ -22,11 +24,10 @@ export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
       nodes.slice(from, from + AT_ONCE).map(async ({ link, name }) => ({ name, why: await whyNoNewLogin(link) })),
     );
     const shut = tried.filter(({ why }) => why !== null);
-    // Only the first sentence: the advice after it is for a mistyped address.
-    const [why] = shut[0]?.why?.split(/\.(?: |$)/) ?? [];
-    if (why !== undefined)
+    const why = shut[0]?.why;
+    if (why)
       throw new Error(
-        `With the new rules this computer cannot log in to ${listed(shut.map(({ name }) => name))}. ${why}.`,
+        `With the new rules this computer cannot log in to ${listed(shut.map(({ name }) => name))}. ${withFullStop(why)}`,
       );
   }
 }
@@ -44,7 +45,7 @@ export async function rollBackTrial(id: string, reason: string, nodes: readonly 
     }
     // The report begins with the reason, which the caller knows.
     const why = valueOf((await link.inspect().catch(() => null))?.observation.trial)?.why ?? '';
-    const report = result.value.replace(reason.startsWith(why) ? why : '', '').trim();
+    const report = result.value.replace(why === oneLine(reason) ? why : '', '').trim();
     byReport.set(report, [...(byReport.get(report) ?? []), name]);
   }
   await Promise.allSettled(nodes.map(({ host }) => host.release(id)));

@@ -11,6 +11,8 @@ import { blockedWords } from '../../../../agent/core/firewall/rules/judge-files.
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { fullSentence, Procedure, type Say } from '../../../../agent/core/procedure.ts';
+import { errnoOf } from '../../../../agent/core/tree/file-calls.ts';
+import { withoutFullStop } from '../../../../agent/core/typography.ts';
 import type { FirewallChange } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { whyRollbackTooLate } from '../../../../agent/core/conf/watchdogs/proxmox-limits.ts';
@@ -156,7 +158,7 @@ async function contentsOf(node: SurveyedNode, path: string): Promise<Buffer | nu
   try {
     return Buffer.from(await readFile(filesOf(node), path), 'base64');
   } catch (error) {
-    if (error instanceof Error && error.message.startsWith('ENOENT')) return null;
+    if (errnoOf(error) === 'ENOENT') return null;
     throw error;
   }
 }
@@ -230,7 +232,7 @@ async function askLoading({ host, name }: Pick<SurveyedNode, 'host' | 'name'>): 
   const said = await host.shell(STATUS, STATUS_MS);
   const loading = readLoading(said);
   if (loading.state !== 'unknown') return loading;
-  const last = said.split('\n').at(-1)?.replace(/\.$/, '') || 'no output';
+  const last = withoutFullStop(said.split('\n').at(-1) ?? '') || 'no output';
   throw new Error(
     `Could not check whether pve-firewall is running on ${name}: ${last}. Try again, or run "pve-firewall status" there.`,
   );

@@ -205,9 +205,9 @@ export function reasonIn(printed: string): string {
   const logged = log.flatMap((line, index) => {
     if (line.startsWith("can't migrate ")) return line;
     if (!line.startsWith('ERROR: ')) return [];
-    const reason = line.replace(/^ERROR: (migration (aborted|finished with problems) \(duration [\d:]+\):? ?)?/, '');
-    const output = OF_ANOTHER_PROGRAM.test(reason) ? outputBefore(log.slice(0, index)) : [];
-    return output.length > 0 ? output : reason;
+    const toolError = line.replace(/^ERROR: (migration (aborted|finished with problems) \(duration [\d:]+\):? ?)?/, '');
+    const output = OF_ANOTHER_PROGRAM.test(toolError) ? outputBefore(log.slice(0, index)) : [];
+    return output.length > 0 ? output : toolError;
   });
   const reasons = [...new Set(logged.filter((reason) => reason !== ''))].slice(0, MAX_REASONS);
   return reasons.length === 0 ? last : `${last}: ${reasons.join('; ')}`;

@@ -1,5 +1,6 @@
 /** The files of /etc/pve on a host of Proxmox VE, over SSH. */
 import { refuseLocked } from '../../../../agent/core/changes/edit-files/locked-guests.ts';
+import { errnoOf } from '../../../../agent/core/tree/file-calls.ts';
 import { inOrder, pageOf } from '../../../../agent/core/tree/folder-order.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
@@ -47,7 +48,7 @@ const proxmoxNode = ({ entry, filesOverSsh, ssh }: RemoteHost): proxmox.ProxmoxN
 
 const unlessMissing = <T>(reading: Promise<T>, otherwise: T): Promise<T> =>
   reading.catch((error: unknown) => {
-    if (error instanceof Error && error.message.startsWith('ENOENT')) return otherwise;
+    if (errnoOf(error) === 'ENOENT') return otherwise;
     throw error;
   });
 

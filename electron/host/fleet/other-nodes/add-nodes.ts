@@ -53,12 +53,12 @@ export async function addOtherNodes(fleet: Fleet, clusterId: string, nodeIds: re
  */
 async function trustClusterKeys({ knownHostsFile }: Fleet, node: FoundNode): Promise<void> {
   const { resolved, records, isThroughFirst } = node;
-  const label = (isThroughFirst ? routeLabel(resolved) : null) ?? serverLabel(resolved);
-  const own = await recordsOf(readKnownHosts([knownHostsFile, ...resolved.knownHostsFiles]), label);
+  const hostEntry = (isThroughFirst ? routeLabel(resolved) : null) ?? serverLabel(resolved);
+  const own = await recordsOf(readKnownHosts([knownHostsFile, ...resolved.knownHostsFiles]), hostEntry);
   if (own.length > 0 && !isThroughFirst) return;
   const trusted = records.filter(({ key }) => !records.some((one) => one.revoked && one.key === key));
   const lines = trusted.flatMap(({ key, keyType }) =>
-    own.some((one) => one.key === key) ? [] : `${label} ${keyType} ${key}`,
+    own.some((one) => one.key === key) ? [] : `${hostEntry} ${keyType} ${key}`,
   );
   for (const line of new Set(lines)) saveLine(knownHostsFile, line);
 }

@@ -67,10 +67,10 @@ export async function keysOfNode(
   places: readonly string[],
   ports: readonly number[],
 ): Promise<KnownHostLine[]> {
-  const labels = new Set(places.flatMap((place) => [22, ...ports].map((port) => hostLabel(place, port))));
+  const hostEntries = new Set(places.flatMap((place) => [22, ...ports].map((port) => hostLabel(place, port))));
   const found: KnownHostLine[] = [];
   for (const file of files) {
-    const lines = (await Promise.all([...labels].map((label) => recordsOf([file], label)))).flat();
+    const lines = (await Promise.all([...hostEntries].map((hostEntry) => recordsOf([file], hostEntry)))).flat();
     const isDecided = found.some(({ revoked }) => !revoked);
     found.push(...new Set(lines.filter(({ revoked }) => revoked || !isDecided)));
   }

@@ -7,7 +7,6 @@ import {
 } from '../../../../../agent/core/tool-output/sections.ts';
 import { err, messageOf, ok, type Result } from '../../../../../agent/core/result.ts';
 import {
-  sentence,
   type InquiryReply,
   type Question,
   type SeenCluster,
@@ -22,6 +21,7 @@ import {
   type Shells,
 } from '../../../../../agent/core/rolling/scripts.ts';
 import type { Action } from '../../../../../agent/core/rolling/steps.ts';
+import { withFullStop } from '../../../../../agent/core/typography.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterMember } from '../../../api.ts';
 import { runReading } from '../../../command-scope.ts';
@@ -106,8 +106,8 @@ export class AdoptedEdge implements RollingEdge {
       if ((await this.#host(name).inspect()) === null) return err(`Corosync is not installed on ${name}.`);
       return readNode(name, readSections(printed, mark), questions);
     } catch (error) {
-      const why = sentence(messageOf(error));
-      return err(why.startsWith(`${name} `) ? why : `Cannot read the state of ${name}: ${why}`);
+      const why = withFullStop(messageOf(error));
+      return err(why === notConnected(name) ? why : `Cannot read the state of ${name}: ${why}`);
     }
   }
 

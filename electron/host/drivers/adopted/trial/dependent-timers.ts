@@ -53,7 +53,7 @@ export function mergeTimers(timers: ReadonlyMap<number, NodeTimers>): TimerChang
 }
 
 /** The start timeout is named even if the other nodes keep theirs, because it is unknown on a skipped node. */
-function describeSkipped(changes: readonly TimerChange[]): string[] {
+function listSkippedValues(changes: readonly TimerChange[]): string[] {
   const longestS = (wanted: TimerChange['timer']): number =>
     Math.max(0, ...changes.flatMap(({ timer, toS }) => (timer === wanted ? toS : [])));
   const delayS = longestS('start-delay');
@@ -84,7 +84,7 @@ export function planTimers(survey: Asked, after: string): PlannedTimers | undefi
     ...(ofSbd.length === 0 || skipped.length === 0
       ? []
       : [
-          `On ${listed(skipped)}, set ${listed(describeSkipped(ofSbd))} manually: the present values could not be read there.`,
+          `On ${listed(skipped)}, set ${listed(listSkippedValues(ofSbd))} manually: the present values could not be read there.`,
         ]),
   ];
   return { changes, manual };

@@ -81,9 +81,9 @@ class Texts {
   }
 
   /** Returns the command that prints the text. */
-  add(label: string, text: string): string {
+  add(purpose: string, text: string): string {
     if (text === '') return ':';
-    const base = `text_${label.replace(/\W/g, '_')}`;
+    const base = `text_${purpose.replace(/\W/g, '_')}`;
     const isTaken = [...this.#names.values()].includes(base);
     const name = this.#names.get(text) ?? (isTaken ? `${base}_${this.#names.size + 1}` : base);
     this.#names.set(text, name);

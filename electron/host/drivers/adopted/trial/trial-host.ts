@@ -58,13 +58,14 @@ const STEP_MS = 20_000;
 const START_MS = 120_000;
 const CHECK_MS = 60_000;
 
-const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
+/** The form in which a node stores the reason of a rollback. */
+export const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400).trimEnd();
 
 const requestRollback = (reason: string): string =>
   `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert`;
 
 /** Exit codes of the steps. */
-const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
+const EXIT = { otherTrial: 72, rolledBack: 78, linkDown: 80 } as const;
 
 const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`;
 
@@ -91,6 +92,11 @@ export const formatSums = (files: TrialFiles): string =>
 /** The node has rolled back already, or another trial has begun there: trying again does not help. */
 export class TrialOver extends Error {
   override readonly name = 'TrialOver';
+}
+
+/** A link has not connected all nodes in time. */
+export class LinkDown extends Error {
+  override readonly name = 'LinkDown';
 }
 
 export class TrialHost {
@@ -398,6 +404,7 @@ rollback_timer_runs || leave_no_trace`;
     const { code, text } = await this.#run(script, withinMs, stdin);
     if (code === 0) return text;
     const reason = `${this.name}: ${text === '' ? `a step failed (exit code ${code})` : text}`;
+    if (code === EXIT.linkDown) throw new LinkDown(reason);
     throw code === EXIT.otherTrial || code === EXIT.rolledBack ? new TrialOver(reason) : new Error(reason);
   }
 

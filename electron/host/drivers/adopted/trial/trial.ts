@@ -14,6 +14,7 @@ import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/time
 import { runsCorosync, runsPacemaker, clockOf } from '../../../../../agent/core/health/observation/host-state.ts';
 import type { Procedure, Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
+import { withFullStop } from '../../../../../agent/core/typography.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { sharedTextOf, diskTextOf } from '../../../read-host/host-reading.ts';
@@ -280,7 +281,7 @@ export async function runTrial(
     });
     return trial;
   } catch (error) {
-    const reason = /[.!?]$/.test(messageOf(error)) ? messageOf(error) : `${messageOf(error)}.`;
+    const reason = withFullStop(messageOf(error));
     throw new Error(`${reason} ${await takeBack(trial, reason, procedure)}`, { cause: error });
   }
 }

@@ -40,10 +40,10 @@ echo "$code"`;
     for (const line of lines) log(line);
     if (code === '0') return;
     // Its progress goes to the buffered standard output, and so appears after the error.
-    const messages = lines.filter((line) => !/^(?:INFO|WARNING): /.test(line));
-    const error = messages.slice(messages.findLastIndex((line) => line.startsWith('ERROR: '))).join(' ');
+    const output = lines.filter((line) => !/^(?:INFO|WARNING): /.test(line));
+    const toolError = output.slice(output.findLastIndex((line) => line.startsWith('ERROR: '))).join(' ');
     const reason =
-      code === '124' ? `It did not finish within ${timeoutS} s` : error.slice(0, 500) || `exit code ${code}`;
+      code === '124' ? `It did not finish within ${timeoutS} s` : toolError.slice(0, 500) || `exit code ${code}`;
     throw new Error(`crm failed on ${host.name}: ${withoutFullStop(reason)}. See /var/log/crmsh/crmsh.log there.`);
   },
 });
