@@ -6,6 +6,7 @@ import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
 import { STORAGE_KINDS } from './agent/core/conf/storage-kinds.ts';
 import { forbidden, noLiteralSpread, noNameOf, noParallelDeclaration } from './build/lint-rules.ts';
+import { noParsedSentence } from './build/sentence-rule/rule.ts';
 
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */
 const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
@@ -77,6 +78,7 @@ const LOCAL_RULES = {
   'no-storage-kind': noNameOf(STORAGE_KINDS, 'Ask what the kind of storage can do: agent/core/conf/storage-kinds.ts.'),
   'no-cluster-type': forbidden(CLUSTER_TYPE, USE_CAPABILITIES),
   'no-literal-spread': noLiteralSpread,
+  'no-parsed-sentence': noParsedSentence,
   'no-parallel-declaration': noParallelDeclaration,
   'no-own-message': forbidden(
     "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
@@ -285,6 +287,19 @@ const config: Linter.Config[] = [
     // Its switch has the ports of each kind, and the compiler wants a case for each.
     ignores: ['agent/core/firewall/rules/service-flows.ts'],
     rules: { 'local/no-storage-kind': 'error' },
+  },
+  {
+    files: ['{agent,electron,renderer}/**/*.{ts,vue}'],
+    // These are being converted.
+    ignores: [
+      'agent/core/{health,repair,incidents,pacemaker}/**/!(new).ts',
+      'agent/core/conf/repair-advice.ts',
+      'agent/inspect/**',
+      'electron/host/{drivers/repair/**,fleet/{health,member-links,cluster-view}.ts}',
+      'renderer/{repair,health,overview,diagram,timeline,topology}/!(new.ts|New.vue)',
+      'renderer/{shell/{alarm.ts,StateBanner.vue},words/{health-words,member-links}.ts}',
+    ],
+    rules: { 'local/no-parsed-sentence': 'error' },
   },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
