@@ -69,7 +69,7 @@ function describeSilence(sinceMs: number): Alarm {
 
 /** Only nodes that are joining are absent. The diagram shows their progress. */
 function awaitsNewNodes({ health: { risks }, members }: ClusterView): boolean {
-  const absent = members.filter(({ down, offMark }) => down !== null && !offMark?.isOff);
+  const absent = members.filter(({ status }) => status.isOut && status.state !== 'off');
   const areJoining = absent.every(({ hostId }) => fleet.operationOn(hostId ?? '')?.kind === 'join');
   return absent.length > 0 && areJoining && risks.length === 0;
 }
@@ -136,7 +136,7 @@ function chooseAction(cluster: ClusterView): Action {
   if (worst?.finding.fault === 'conf-rejected' && route.value.screen !== 'configuration')
     return { text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) };
   const showsCause = showsPanel.value && health.shownCheck === health.worst;
-  if (showsCause && cluster.capabilities.isLive && members.some(({ down }) => down !== null))
+  if (showsCause && cluster.capabilities.isLive && members.some(({ status }) => status.isOut))
     return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
   return { text: 'Show the cause', run: showCause };
 }

@@ -42,7 +42,7 @@ export function needsRepair(cluster: ClusterView): boolean {
     !quorum.quorate ||
     writability === 'read-only' ||
     lacksQDeviceVote ||
-    members.some((node) => node.down !== null && isConnected(node)) ||
+    members.some((node) => node.status.isOut && isConnected(node)) ||
     [...findings, ...members.flatMap((node) => node.findings ?? []), ...(checkup.last?.news ?? [])].some(
       (found) => isFixedByDefault(found) && canFix(cluster, found),
     );

@@ -85,7 +85,7 @@ export function withoutSilentNodes(
     .filter(
       ({ nodeId, status }) => reportedBy === null || status.isOut || facts.apart.some((pair) => pair.includes(nodeId)),
     )
-    .filter(({ down, hostId }) => !answers(hostId) && (hostId !== null || down !== null || reportedBy === null))
+    .filter(({ hostId, status }) => !answers(hostId) && (hostId !== null || status.isOut || reportedBy === null))
     .map(({ name }) => name);
   if (silent.length === 0) return guests;
   return guests.map((guest) =>

@@ -45,20 +45,20 @@ function isAmong({ corosync, name }: NodeReading, names: readonly string[]): boo
 
 const ringsOf = (nodes: readonly NodeReading[]) => nodes.flatMap(({ corosync }) => corosync ?? []);
 
-function checkAbsence({ down, name, nodeId }: ClusterMember, { connected, nodes, sources }: Evidence): string[] {
+function checkAbsence({ name, nodeId, status }: ClusterMember, { connected, nodes, sources }: Evidence): string[] {
   const rings = ringsOf(sources);
   const node = nodes.find((candidate) => candidate.name === name);
   const isConnected = connected.some((candidate) => candidate === node);
   const isSeen = rings.length > 0 && rings.every(({ members }) => members.includes(nodeId));
   const quorate = findQuoratePartitions(sources);
   const isInQuorum = quorate.length === 1 && quorate.join().split(' ').includes(`${nodeId}`);
-  const role = down?.role;
-  if (role === 'unknown') return [];
+  const { role, state } = status;
+  if (state === 'unknown') return [];
   const isUnseenButUp = rings.length === 0 && !isConnected && node?.corosync?.votes?.isQuorate === true;
   return [
     ...when(isSeen || isInQuorum, `${name} is called absent, but is a member`),
     ...when(isUnseenButUp, `${name} is called down without evidence, but has quorum`),
-    ...when(isConnected && down?.ssh === false, `${name} is called unreachable, but the app is logged in`),
+    ...when(isConnected && status.responds !== true, `${name} is called unreachable, but the app is logged in`),
     ...when(
       (role === 'wiped' || role === 'standalone') && node?.file !== null,
       `${name} is called ${role}, but has a file`,

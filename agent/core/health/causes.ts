@@ -23,6 +23,12 @@ function listUnexplained(findings: readonly Finding[]): Finding[] {
   return findings.filter((found) => !seen.has(identify(found)) && seen.add(identify(found)));
 }
 
+/** The port that is down is more use than the general advice to restore the connection, so it comes first. */
+function joinAdvice({ isDeferred, ports = [], remedy: own }: Finding, { remedy }: Finding): Finding['remedy'] {
+  if (ports.length === 0 || isDeferred === true || own === null) return remedy;
+  return { ...remedy, ...own, text: `${own.text} ${remedy?.text ?? ''}`.trim() };
+}
+
 /**
  * A lost quorum and the reset that follows are effects of the nodes that are out. Where nothing explains their absence, they are one
  * cause. Its advice is that of the most urgent effect.
@@ -30,13 +36,13 @@ function listUnexplained(findings: readonly Finding[]): Finding[] {
 function joinAbsences(causes: readonly Finding[]): readonly Finding[] {
   const following = ['reset-coming', 'no-quorum'].flatMap((id) => causes.filter(({ fault }) => fault === id));
   const absences = causes.filter(isAbsence);
-  const [first = causes.find((found) => withEffects(found).some(isAbsence))] = absences;
+  const first = causes.find((found) => !isAbsence(found) && withEffects(found).some(isAbsence)) ?? absences[0];
   const [urgent] = following;
   if (first === undefined || urgent === undefined) return causes;
   const joined: Finding = {
     ...first,
-    effects: [...(first.effects ?? []), ...absences.slice(1), ...following],
-    ...(isAbsence(first) && { remedy: urgent.remedy, ...(urgent.fix && { fix: urgent.fix }) }),
+    effects: [...(first.effects ?? []), ...absences.filter((found) => found !== first), ...following],
+    ...(isAbsence(first) && { remedy: joinAdvice(first, urgent), ...(urgent.fix && { fix: urgent.fix }) }),
   };
   return causes.flatMap((found) =>
     found === first ? joined : absences.includes(found) || following.includes(found) ? [] : found,
@@ -51,8 +57,10 @@ export function listCauses(findings: readonly Finding[]): Finding[] {
     .map((cause) => {
       const [worst = cause] = listByHarm(cause);
       const urgency = Number(cause.remedy?.averts !== undefined);
-      return { cause, urgency, rank: rankOf(worst), place: CHECK_IDS.indexOf(worst.check ?? 'quorum') };
+      // A node that is out costs more redundancy than a link that has a spare.
+      const loss = Number(withEffects(cause).some(isAbsence));
+      return { cause, urgency, loss, rank: rankOf(worst), place: CHECK_IDS.indexOf(worst.check ?? 'quorum') };
     })
-    .sort((a, b) => b.urgency - a.urgency || a.rank - b.rank || a.place - b.place)
+    .sort((a, b) => b.urgency - a.urgency || a.rank - b.rank || b.loss - a.loss || a.place - b.place)
     .map(({ cause }) => cause);
 }

@@ -57,10 +57,15 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
     events.find(({ node, state }) => node === name && state !== 'running')?.state === 'failed';
   const names = summary.nodes.map(({ name }) => name);
   const confirmedByHand = names.filter((name) => hasFailed(byDevices, name) && !hasFailed(resets, name));
+  const fenced = summary.nodes.flatMap(({ name, state }) => {
+    const last = byDevices.find(({ node }) => node === name);
+    return state === 'offline' && last?.state === 'done' && last.atMs !== null ? { node: name, atMs: last.atMs } : [];
+  });
   const beingFenced = [...new Set(resets.flatMap(({ node, state }) => (state === 'running' ? node : [])))];
   return {
     ...summary,
     ...(confirmedByHand.length > 0 && { confirmedByHand }),
+    ...(fenced.length > 0 && { fenced }),
     ...(beingFenced.length > 0 && { beingFenced }),
     ...readStatusDetails(root),
     failedActions: failures.map(({ failure: { node, operation, reason }, resource }) => ({

@@ -8,7 +8,6 @@ import type { Topology } from '../../../agent/core/health/topology/topology.ts';
 import type { Verdict } from '../../../agent/core/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/core/engine/engine.ts';
-import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
 import type { NodeStatus } from '../../../agent/core/health/cluster/node-state.ts';
 import type { PortStatus } from '../../../agent/core/health/cluster/port-state.ts';
 import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
@@ -17,17 +16,6 @@ import type { CheckupState } from './health.ts';
 import type { AdoptedCluster } from './hosts.ts';
 import type { RollingView } from './rolling.ts';
 import type { OffMark } from './off-nodes.ts';
-
-export interface MemberDown {
-  /** By this computer's clock, in milliseconds since 1970; null when unknown. */
-  readonly sinceMs: number | null;
-  /** A clause: `SSH refused`. */
-  readonly why: string;
-  /** The host answers over SSH although the ring does not hear it. */
-  readonly ssh: boolean;
-  /** Set when its host is wiped, standalone or in another cluster. `unknown`: no connected node can tell whether it is online. */
-  readonly role?: StrayRole | 'unknown';
-}
 
 export type ClusterHealth = Verdict;
 
@@ -74,8 +62,6 @@ export interface ClusterMember {
   readonly status: NodeStatus;
   /** Its ports that are not up; missing when all are. */
   readonly ports?: readonly PortStatus[];
-  /** The reason why the member does not take part; null while it does. */
-  readonly down: MemberDown | null;
   /** The id of this node in the host list; null when the node is not in the list. */
   readonly hostId: string | null;
   /** The start of the node's standby, in milliseconds since 1970; null when it is not in standby. */

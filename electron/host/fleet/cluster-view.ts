@@ -236,7 +236,7 @@ function describeNode(
   host: KnownHost | undefined,
   { facts }: Assessment<Member>,
 ): Omit<ClusterMember, 'guests' | 'ifItFailed' | 'links' | 'maintenanceMs'> {
-  const { faults, left, name, nodeId, role, standby, state, votes } = node;
+  const { faults, left, name, nodeId, standby, state, votes } = node;
   const own = node.host?.isLive === true ? node.host : null;
   // A node that is cut off takes the others for dead. The ring that is shown knows better.
   const isMistaken = state === 'absent' && faults.some(hearsNobody);
@@ -247,9 +247,6 @@ function describeNode(
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;
   const trouble = troubleOf(node, own, cause);
   const { ports, status = { state: 'unknown' } } = facts.cluster.nodes.find((known) => known.nodeId === nodeId) ?? {};
-  const ssh = own !== null || host?.connection?.kind === 'connected';
-  const why = status.why?.replace(/\.$/, '') ?? '';
-  const down = { sinceMs: status.sinceMs ?? null, why, ssh, ...(role !== undefined && { role }) };
   return {
     nodeId,
     name,
@@ -257,7 +254,6 @@ function describeNode(
     addresses: node.addresses.map((address) => withInterface(address, own)),
     state,
     ...(state === 'absent' && left && { left }),
-    down: state === 'absent' || trouble?.part === 'engine' ? down : null,
     status,
     ...(ports && { ports }),
     hostId: host?.id ?? null,

@@ -118,7 +118,7 @@ test('the label, the alarm, the tray and the diagram name the same nodes in the 
     const counted = /(\d+) (?:of \d+ )?nodes? (?:offline|cut off|fenced|out)/.exec(label)?.[1];
     if (counted !== undefined) assert.equal(Number(counted), failed.length, `${id}: ${label}`);
     assert.ok(!isSound || failed.length === 0, id);
-    assert.doesNotMatch(`${label} ${headline}`, /nodes? down|(hp|pve)\d (is|are|went) down/, id);
+    assert.doesNotMatch(`${label} ${headline}`, /nodes? down|(?<!between \w+ and )(hp|pve)\d (is|are|went) down/, id);
 
     const cards = listLiveStates(cluster);
     for (const [index, { name, status }] of cluster.facts.nodes.entries()) {

@@ -40,7 +40,7 @@ test('a stopped Corosync is one finding, with the stopped node as its effect', (
   const running = [1, 2].map((local) => ({ ...pacemaker(), quorum: partition([1, 2], 3, local) }));
   const { findings, health } = assess([...running, STOPPED]);
   const [cause = assert.fail(), ...others] = findings.filter(({ check }) => check === 'quorum');
-  assert.deepEqual([cause.id, listEffects(cause), others], ['stopped', ['db3 is stopped.'], []]);
+  assert.deepEqual([cause.id, listEffects(cause), others], ['stopped', ['The cluster engine is stopped on db3.'], []]);
   assert.ok(answersOf(health.checks, 'quorum').includes('no db3'));
   assert.ok(answersOf(health.checks, 'quorum').includes('yes db1,db2'));
 });

@@ -53,7 +53,6 @@ function members(count: number, reported: readonly Seen[], absent?: number): rea
     trouble: null,
     maintenanceMs: null,
     status: { state: 'online' },
-    down: null,
     load: null,
     guests: null,
     ifItFailed: null,

@@ -42,6 +42,8 @@ function describeState(group: readonly NodeFacts[], { reporter }: Facts['cluster
   const state = group[0]?.status.state ?? 'unknown';
   if (state === 'unknown') return `${subject} not connected to ${reporter.name}.`;
   if (state === 'cut-off') return `${subject} cut off from the other nodes.`;
+  // Such a host still runs, and so may its guests.
+  if (state === 'stopped') return `The cluster engine is stopped on ${listed(names)}.`;
   if (state === 'stray') return `${subject} no longer configured for this cluster.`;
   return `${subject} ${NODE_STATES[state].phrase}${group.every(isPlanned) ? ', and out of the cluster' : ''}.`;
 }
@@ -61,9 +63,12 @@ function describeReasons(group: readonly NodeFacts[], { nodes }: Facts): string 
 /** The cause and the advice for nodes whose engines run. */
 function explainCut(facts: Facts, names: readonly string[]): Partial<Occurrence> {
   const ports = findCuttingPorts(facts, names);
-  const cause = explainSplit(facts, names);
-  if (ports.length > 0) return { fix: 'diagnosis', ...describeDeadPorts(facts.cluster, ports), ...cause };
-  return { fix: 'diagnosis', remedy: 'Check the cables, switches and firewalls between the nodes.', ...cause };
+  const diagnosis = explainSplit(facts, names);
+  if (ports.length > 0) {
+    const dead = describeDeadPorts(facts.cluster, ports);
+    return { fix: 'diagnosis', ...dead, cause: dead.detail, ...diagnosis };
+  }
+  return { fix: 'diagnosis', remedy: 'Check the cables, switches and firewalls between the nodes.', ...diagnosis };
 }
 
 function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence> {

@@ -1,6 +1,7 @@
 /** The first check: one partition has quorum, with all its nodes and links. The cluster engines answer it. */
 import { listed } from '../../conf/named-node.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
+import { listHaltedGuests } from '../cluster/halted-guests.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { isHaltExpected } from '../cluster/running-changes.ts';
@@ -10,7 +11,7 @@ import { NODE_ABSENT, probeNodes, showVotes } from './absent-nodes.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
-import type { Finding, Remedy } from '../finding.ts';
+import { withFate, type Finding, type Remedy } from '../finding.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 
 const SYMPTOM = { check: 'quorum', needs: ['engine'], isInHeadline: true } as const;
@@ -121,7 +122,12 @@ function checkVotes(facts: Facts): ReturnType<Probe> {
   if (cluster.quorum.quorate || cluster.writeFault !== undefined || isQuorumUnknown(facts)) return [];
   if (isHaltExpected(cluster))
     return answerFor('quorum', 'unknown', namesOf(cluster.nodes), 'A change is in progress.');
-  const details = { evidence: showVotes(cluster), remedy: adviseOnQuorum(facts) };
+  const halted = listHaltedGuests(facts);
+  const details = {
+    ...(halted.length > 0 && { workloads: withFate(halted, 'down') }),
+    evidence: showVotes(cluster),
+    remedy: adviseOnQuorum(facts),
+  };
   return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details })];
 }
 

@@ -101,7 +101,8 @@ function explainAbsence(node: AssessedNode, scene: Scene<Reporter>): Absence {
   const isSilent = entry?.contact === 'unreachable' && entry.responds !== true;
   if (!primary.status.quorum.quorate && !(isSilent && primary.status.state.kind !== 'down'))
     return { state: 'unknown', why: why ?? 'No connected node can tell whether it is online.' };
-  const state = entry?.contact !== 'connected' && isFenced(node, scene) ? 'fenced' : 'offline';
+  const state =
+    entry?.contact !== 'connected' && entry?.responds !== true && isFenced(node, scene) ? 'fenced' : 'offline';
   return { state, why: why ?? (left === undefined ? 'The other nodes cannot reach it.' : toSentence(left.reason)) };
 }
 
@@ -141,12 +142,22 @@ function whyUnreachable({ entry }: AssessedNode, { primary }: Scene<Reporter>): 
     : 'SSH works, but the host does not report being a member of this cluster.';
 }
 
-/** The HA manager of Proxmox VE recovers a guest only after it has fenced the node (fence_service and recovery in Manager.pm). */
-function isFenced({ name }: AssessedNode, scene: Scene<Reporter>): boolean {
+/** The app may notice the loss of a connection this long after the fencing that has caused it. */
+const NOTICE_MS = 60_000;
+
+function isFenced({ entry, name }: AssessedNode, scene: Scene<Reporter>): boolean {
   if (!scene.primary.status.quorum.quorate) return false;
-  return listConfirming(scene).some(({ observation }) =>
-    valueOf(observation.proxmoxHa)?.manager?.services.some(({ node, state }) => node === name && state === 'recovery'),
-  );
+  // Pacemaker's history outlasts the return of a node, so only a fencing since the app has lost the node counts.
+  const earliestMs = (entry?.lostAtMs ?? Infinity) - NOTICE_MS;
+  return listConfirming(scene).some(({ clockOffsetMs = 0, observation: { pacemaker, proxmoxHa } }) => {
+    const { fenced = [] } = valueOf(pacemaker) ?? {};
+    const { services = [] } = valueOf(proxmoxHa)?.manager ?? {};
+    return (
+      fenced.some(({ atMs, node }) => node === name && atMs + clockOffsetMs >= earliestMs) ||
+      // The HA manager of Proxmox VE recovers a guest only after it has fenced the node (Manager.pm).
+      services.some(({ node, state }) => node === name && state === 'recovery')
+    );
+  });
 }
 
 function findStart(node: AssessedNode, { primary }: Scene<Reporter>): number | undefined {

@@ -39,7 +39,12 @@ const listNics = (cluster: ClusterFacts, port: Port): readonly string[] => findS
 
 /** `eno2 on pve1`, or `link 0 on pve1` where the interface is unknown. */
 const namePorts = (cluster: ClusterFacts, ports: readonly Port[]): string =>
-  listed(ports.map((port) => `${listed(listNics(cluster, port)) || `link ${port.link}`} on ${port.node}`));
+  [...Map.groupBy(ports, ({ node }) => node)]
+    .map(
+      ([node, own]) =>
+        `${listed(own.flatMap((port) => (listNics(cluster, port).length > 0 ? listNics(cluster, port) : `link ${port.link}`)))} on ${node}`,
+    )
+    .join(', and of ');
 
 export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[]) {
   const byLink = [...Map.groupBy(ports, ({ link }) => link)].sort(([a], [b]) => a - b);
@@ -52,6 +57,7 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
     return device === undefined ? [] : { ...port, device };
   });
   const cabled = ports.filter((port) => findStatus(cluster, port)?.emptyDevice === undefined);
+  const isOneNode = ports.length > 1 && ports.every(({ node }) => node === ports[0]?.node);
   const unplugged = cabled.filter((port) => listNics(cluster, port).length > 0);
   const devices = listed([...new Set(empty.map(({ device, node }) => `${device} on ${node}`))]);
   const advice = [
@@ -60,10 +66,12 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
     cabled.length > 0 &&
       (unplugged.length === cabled.length
         ? `Check the cable and the switch port of ${namePorts(cluster, cabled)}.`
-        : `Check the cable, the switch port and the firewall for ${namePorts(cluster, cabled)}.`),
+        : `Check the cable, the switch port and the firewall rules of ${namePorts(cluster, cabled)}.`),
   ];
   return {
-    detail: `${clauses.join(', and ')}.`,
+    detail: isOneNode
+      ? `Links ${listed(ports.map(({ link }) => `${link}`))} are down on ${ports[0]?.node}.`
+      : `${clauses.join(', and ')}.`,
     ports,
     links: byLink.map(([link]) => link),
     evidence: [

@@ -231,15 +231,6 @@ export const LINK_FAULTS: readonly Fault[] = [
   },
   {
     ...LINK,
-    id: 'link-down',
-    fix: 'diagnosis',
-    explanation: 'Two members do not reach each other on one of their links.',
-    fixSummary:
-      'Check the cable and the switch port that the finding names. *Diagnose…* [looks for the cause](recovery.md#network-faults) on both nodes and shows the commands that fix it.',
-    find: (_hosts, facts) => findLinksDown(facts),
-  },
-  {
-    ...LINK,
     id: 'retransmits',
     healthCheck: 'too',
     explanation: 'All nodes are online, but the cluster keeps losing its messages.',
@@ -253,6 +244,15 @@ export const LINK_FAULTS: readonly Fault[] = [
           series: [valueOf(observation.statistics)?.retransmits ?? [], valueOf(observation.retransmits) ?? []],
         })),
       ),
+  },
+  {
+    ...LINK,
+    id: 'link-down',
+    fix: 'diagnosis',
+    explanation: 'Two members do not reach each other on one of their links.',
+    fixSummary:
+      'Check the cable and the switch port that the finding names. *Diagnose…* [looks for the cause](recovery.md#network-faults) on both nodes and shows the commands that fix it.',
+    find: (_hosts, facts) => findLinksDown(facts),
   },
   {
     ...LINK,

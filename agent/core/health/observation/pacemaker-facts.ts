@@ -48,6 +48,8 @@ export interface StatusDetails {
   readonly fencingErrors?: Readonly<Record<string, string>>;
   /** The nodes that an administrator has confirmed as off after their fencing had failed. No device has fenced them since. */
   readonly confirmedByHand?: readonly string[];
+  /** The last fencing of each offline node, if a device has carried it out. The node may have returned and stopped since. */
+  readonly fenced?: readonly { readonly node: string; readonly atMs: number }[];
   /** The nodes for which a fencing action is still running. */
   readonly beingFenced?: readonly string[];
   /** stop-all-resources is set. */

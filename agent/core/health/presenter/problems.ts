@@ -36,10 +36,8 @@ export interface Problem {
 }
 
 /** The alarm and the effects name the harm, so the cause leaves that out. */
-const describeCause = (found: Finding): string[] => [
-  found.cause ?? found.lead,
-  ...(found.detail ? [found.detail] : []),
-];
+const describeCause = (found: Finding): string[] =>
+  distinct([found.cause ?? found.lead, ...(found.detail ? [found.detail] : [])]);
 
 /** These only repeat the cause or the alarm. */
 const isRepetition = (effect: Finding): boolean =>
