@@ -2,7 +2,7 @@
 import { CATALOGUE } from '../../agent/core/health/faults/catalogue.ts';
 import { reportFault, type Fault } from '../../agent/core/health/faults/fault.ts';
 import { CHECK_IDS, CHECK_TITLES } from '../../agent/core/health/finding.ts';
-import type { Unprovoked } from '../../test/fixes/proof.ts';
+import type { Coverage } from '../../test/fixes/coverage.ts';
 
 const SEVERITY_NAMES = { error: 'error', warning: 'warning', info: 'note' } as const;
 
@@ -23,28 +23,33 @@ function describeEffect(fault: Fault): string {
   }
 }
 
-const describeProof = (untested: Unprovoked | undefined): string =>
-  untested === undefined
-    ? 'The fix is tested.'
-    : `**The fix is untested.** Reason: ${escapeMarkdown(untested.reason)} The advice is based on: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
+function describeProof(id: string, { fixed, unprovoked }: Coverage): string {
+  const untested = unprovoked.find(({ fault }) => fault === id);
+  if (untested !== undefined)
+    return `**The fix is untested.** Reason: ${escapeMarkdown(untested.reason)} The advice is based on: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
+  return fixed.includes(id) ? 'The fix is tested as shown.' : '**Only the detection is tested.**';
+}
 
-function formatEntry(fault: Fault, unprovoked: readonly Unprovoked[]): string {
+export const formatCoverage = ({ detected, fixed, unprovoked }: Coverage): string =>
+  `\n\nOf the ${CATALOGUE.length} findings, ${fixed.length} have a fix that is tested as shown. For ${detected.length}, only the detection is tested, and ${unprovoked.length} are untested.\n\n`;
+
+function formatEntry(fault: Fault, coverage: Coverage): string {
   const { explanation, id, releasedId = id } = fault;
   const facts = [
     describeEffect(fault),
     ...(releasedId === id ? [] : [`In JSON output, its \`id\` is \`${releasedId}\`.`]),
-    describeProof(unprovoked.find((entry) => entry.fault === id)),
+    describeProof(id, coverage),
   ];
   return `### ${id}\n\n${escapeMarkdown(explanation)} **Fix:** ${fault.fixSummary}\n${facts.join(' ')}`;
 }
 
-/** `unprovoked`: the faults without a proof. test/unit/health/fix-proofs.test.ts makes sure that all others have one. */
-export function formatFindings(unprovoked: readonly Unprovoked[]): string {
+/** test/unit/health/fix-proofs.test.ts makes sure that the coverage has each fault once. */
+export function formatFindings(coverage: Coverage): string {
   const sections = CHECK_IDS.flatMap((check) => [
     `## ${CHECK_TITLES[check]}`,
     ...CATALOGUE.filter((fault) => fault.check === check)
       .toSorted((a, b) => a.id.localeCompare(b.id, 'en'))
-      .map((fault) => formatEntry(fault, unprovoked)),
+      .map((fault) => formatEntry(fault, coverage)),
   ]);
   return `\n\n${sections.join('\n\n')}\n\n`;
 }

@@ -21,12 +21,14 @@ import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
 import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
 import { checkWorkloads, openWorkloadReader } from './drivers/check-workloads.ts';
 import { driverOf } from './drivers/pick-driver.ts';
+import { diagnoseCluster } from './drivers/repair/run-repair.ts';
 import { emptyEventLog } from './event-log.ts';
 import { ApplyChecks } from './fleet/apply-checks.ts';
 import { checkCluster } from './fleet/check-cluster.ts';
 import { Checkups } from './fleet/checkups.ts';
 import { withCheckup } from './fleet/cluster-view.ts';
 import { isOfDemo } from './fleet/demo-runs.ts';
+import { Diagnoses } from './fleet/diagnoses.ts';
 import { Fleet } from './fleet/fleet.ts';
 import { MovingHosts } from './fleet/moving-hosts.ts';
 import { OffMarks } from './fleet/off-marks.ts';
@@ -80,6 +82,7 @@ export class HostApp {
   readonly #movingHosts: MovingHosts;
   readonly #captures: OpenCaptures;
   readonly #checkups: Checkups;
+  readonly #diagnoses: Diagnoses;
   readonly #applyChecks: ApplyChecks;
   readonly #networkTests: NetworkTests;
   readonly #linkHistories: LinkHistories;
@@ -110,12 +113,20 @@ export class HostApp {
     const commandLog = new CommandLog(options.settingsDirectory, warn);
     const offMarks = new OffMarks(options.settingsDirectory, warn);
     this.#captures = new OpenCaptures(options.settingsDirectory, changed);
-    this.#checkups = new Checkups({
+    const watched = {
       changed,
       clusters: () => this.#clusters(),
       operations: () => this.#operations.views(),
       // The desktop shell gives its alarms without a window too.
       isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser',
+    };
+    this.#diagnoses = new Diagnoses({
+      ...watched,
+      news: (cluster) => this.#checkups.stateOf(cluster).last?.news ?? [],
+      diagnose: (id) => runReading(() => diagnoseCluster(context, id)),
+    });
+    this.#checkups = new Checkups({
+      ...watched,
       examine: (id, ignoresOperation) => runReading(() => checkCluster(this.#fleet, id, ignoresOperation)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
@@ -195,6 +206,7 @@ export class HostApp {
       captures: this.#captures,
       commandLog,
       checkups: this.#checkups,
+      diagnoses: this.#diagnoses,
       applyChecks: this.#applyChecks,
       operations: this.#operations,
       history: this.#adopted,
@@ -216,6 +228,7 @@ export class HostApp {
   /** Serves one page until the returned function is called. */
   connectRenderer(channel: RendererChannel): () => void {
     this.#checkups.changed();
+    this.#diagnoses.changed();
     return this.#renderers.connect(
       channel,
       withoutChanges(this.api, (id, endsWork) => {
@@ -235,7 +248,11 @@ export class HostApp {
       shell: this.#shell,
       hosts: this.#fleet.hosts(),
       clusters: clusters.map((cluster) =>
-        withCheckup(this.#applyChecks.addTo(cluster), this.#checkups.stateOf(cluster)),
+        withCheckup(
+          this.#applyChecks.addTo(cluster),
+          this.#checkups.stateOf(cluster),
+          this.#diagnoses.stateOf(cluster),
+        ),
       ),
       captures: this.#captures.views(),
       operations: operations.filter(
@@ -259,6 +276,7 @@ export class HostApp {
   changed(): void {
     this.#renderers.changed();
     this.#checkups.changed();
+    this.#diagnoses.changed();
     this.#applyChecks.changed();
     this.#returning?.changed();
   }
@@ -268,6 +286,7 @@ export class HostApp {
     this.#renderers.close();
     this.#captures.closeAll();
     this.#checkups.close();
+    this.#diagnoses.close();
     this.#applyChecks.close();
     this.#opened.consoles.closeAll();
     this.#opened.screens.closeAll();

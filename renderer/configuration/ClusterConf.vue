@@ -18,7 +18,7 @@ import EarlierDraft from '../drafts/EarlierDraft.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
 import { onOfferedConf } from '../routing/set-aside-link.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { canRepair, openRepair } from '../stores/repair-offer.ts';
+import { canRepair, offerRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -116,6 +116,13 @@ const versionStep = steady(() => {
 });
 const readOnly = computed(() => cluster.writability === 'read-only');
 /** During a trial the nodes regain quorum by themselves. */
+const repair = computed(() => offerRepair(cluster));
+/** An edit of an outdated file would undo somebody else's change. */
+const stuckRepair = computed(() =>
+  changed.value && view.value?.isOvertaken === false && canRepair(cluster)
+    ? { text: 'Install the edit…', run: () => openRepair(cluster.id, { text: raised.value.text }) }
+    : repair.value,
+);
 const isStuck = computed(() => readOnly.value && !onTrial.value && cluster.adopted?.readOnly === undefined);
 const whyNotApply = computed(() => {
   if (cluster.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
@@ -242,16 +249,16 @@ watch(
       tone="bad"
     >
       {{ store.failure }} The app keeps trying.
-      <template v-if="canRepair(cluster)" #action>
-        <Button variant="primary" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
+      <template v-if="repair !== null" #action>
+        <Button variant="primary" data-testid="conf-repair" @click="repair.run()">{{ repair.text }}</Button>
       </template>
     </EmptyState>
     <div v-else class="stack-0 full-height">
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
       <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">
-        Applying a change requires quorum. Without quorum, you can apply it by repairing the cluster.
-        <template v-if="canRepair(cluster)" #action>
-          <Button size="s" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
+        Applying a change requires quorum. Without quorum, a repair can install your edit.
+        <template v-if="stuckRepair !== null" #action>
+          <Button size="s" data-testid="conf-repair" @click="stuckRepair.run()">{{ stuckRepair.text }}</Button>
         </template>
       </Banner>
       <Banner v-if="runsInstead !== null" tone="warn" class="banner" data-testid="conf-not-in-effect">

@@ -11,7 +11,6 @@ const { check, subject } = defineProps<{
   /** The first sentence of the fault. */
   subject: string;
 }>();
-const emit = defineEmits<{ gone: [] }>();
 const toasts = useToasts();
 const checking = useCall();
 /** The tool's words, while the fault remains. */
@@ -26,11 +25,8 @@ async function checkAgain(): Promise<void> {
       const { evidence, message } = outcome.finding;
       output.value = evidence.length > 0 ? evidence.map(({ node, text }) => `${node}: ${text}`) : [message];
     } else if (outcome.state === 'unknown') toasts.show('warn', 'The fix could not be confirmed', outcome.reason);
-    else {
-      if (outcome.state === 'fixed') toasts.show('good', 'Fixed', `No longer found: ${fault}`);
-      else toasts.show('warn', 'The fault is gone, but its check still fails', outcome.finding.message);
-      emit('gone');
-    }
+    else if (outcome.state === 'fixed') toasts.show('good', 'Fixed', `No longer found: ${fault}`);
+    else toasts.show('warn', 'The fault is gone, but its check still fails', outcome.finding.message);
   });
 }
 </script>

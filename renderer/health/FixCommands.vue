@@ -1,32 +1,29 @@
 <script setup lang="ts">
-import { computed } from 'vue';
-import { firstSentence, NOT_LASTING, toFixTarget, type Finding } from '../../agent/core/health/finding.ts';
+import { NOT_LASTING, toFixTarget, type Finding } from '../../agent/core/health/finding.ts';
+import type { ManualCommand } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { captureOf } from '../routing/address.ts';
 import CheckAgain from './CheckAgain.vue';
 import CommandList from './CommandList.vue';
 
 /** The commands of a fix for an administrator who runs them by hand, and the check afterwards. */
-const { clusterId, finding } = defineProps<{ clusterId: string; finding: Finding }>();
-const emit = defineEmits<{ gone: [] }>();
+const { clusterId, finding } = defineProps<{
+  clusterId: string;
+  finding: Finding;
+  commands: readonly ManualCommand[];
+}>();
 
-const commands = computed(() => (finding.remedy?.steps ?? []).map(({ command, node }) => ({ where: node, command })));
 const check = () => backend.checkAgain(clusterId, toFixTarget(finding));
 </script>
 
 <template>
   <div class="stack-2">
-    <p v-if="finding.remedy?.confirmation" class="small-text">
+    <p v-if="commands.length > 0 && finding.remedy?.confirmation" class="small-text">
       <b>Confirm this first:</b> {{ finding.remedy.confirmation }}
     </p>
     <CommandList v-if="commands.length > 0" :commands="commands" />
     <p v-if="finding.remedy?.isTemporary" class="small-text">{{ NOT_LASTING }}</p>
-    <CheckAgain
-      v-if="captureOf(clusterId) === null"
-      :check="check"
-      :subject="firstSentence(finding)"
-      @gone="emit('gone')"
-    />
+    <CheckAgain v-if="captureOf(clusterId) === null" :check="check" :subject="finding.lead" />
   </div>
 </template>
 

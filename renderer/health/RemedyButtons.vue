@@ -1,6 +1,8 @@
 <script setup lang="ts">
+import { LoaderCircle } from '@lucide/vue';
 import { computed } from 'vue';
-import { isDismissible, type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { findingKey, isDismissible, withEffects, type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { listNotes, needsDiagnosis } from '../../agent/core/repair/diagnosis.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { backend } from '../connection/backend.ts';
@@ -9,7 +11,7 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { installAgent } from '../stores/install-agent.ts';
-import { canFix, canRepair, needsRepair, openRepair } from '../stores/repair-offer.ts';
+import { canRepair, canRunSteps, offerRepair, openRepair } from '../stores/repair-offer.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CommandBox from './CommandBox.vue';
@@ -24,11 +26,15 @@ const toasts = useToasts();
 interface Offer {
   readonly text: string;
   readonly changes: boolean;
+  readonly testId?: string;
   run(): unknown;
 }
 
-const offerRepair = (text = 'Repair…'): Offer | null =>
-  canRepair(cluster) ? { text, changes: false, run: () => openRepair(cluster.id, finding) } : null;
+/** A deletion is usually intended, so the planner undoes it only on request. */
+function offerRejoin(name: string): Offer | null {
+  const run = () => openRepair(cluster.id, { fixes: { [findingKey(finding)]: true } });
+  return canRepair(cluster) ? { text: `Add ${name} again…`, changes: false, run } : null;
+}
 
 function offerFor(action: Action): Offer | null {
   const { capabilities, id: clusterId } = cluster;
@@ -71,26 +77,35 @@ function offerFor(action: Action): Offer | null {
 const dismiss = (): Promise<boolean> =>
   toasts.attempt('Could not dismiss the warning', () => backend.dismissPauses(cluster.id));
 
-const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
-/** The button of the alarm opens the same dialog, so both have one name. */
-const isRepairedFirst = computed(() => finding.impact === 'data' && needsRepair(cluster));
+const runsSteps = computed(() => canRunSteps(cluster, finding));
+const repair = computed(() => offerRepair(cluster, finding));
+const notes = computed(() => listNotes(cluster.diagnosis?.notes ?? [], finding));
+const awaitsDiagnosis = computed(() => repair.value === null && withEffects(finding).some(needsDiagnosis));
+const isExamining = computed(() => awaitsDiagnosis.value && cluster.diagnosis?.isPending === true);
+const failure = computed(() => (awaitsDiagnosis.value ? (cluster.diagnosis?.error ?? null) : null));
+const commands = computed(() => [
+  ...(notes.value.some(({ replacesSteps }) => replacesSteps) ? [] : (finding.remedy?.steps ?? [])).map(
+    ({ command, node }) => ({ where: node, command }),
+  ),
+  ...notes.value.flatMap((note) => note.commands),
+]);
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
   return [
-    canFix(cluster, finding) || finding.isDeferred ? offerRepair() : null,
-    finding.fix === 'diagnosis' && !finding.isDeferred
-      ? offerRepair(isRepairedFirst.value ? 'Repair…' : 'Diagnose…')
-      : null,
+    repair.value && { ...repair.value, changes: false, testId: 'repair' },
     action === undefined ? null : offerFor(action),
-    action?.kind === 'separate-node' && action.canRejoin ? offerRepair(`Add ${action.name} again…`) : null,
+    action?.kind === 'separate-node' && action.canRejoin ? offerRejoin(action.name) : null,
     isDismissible(finding) && cluster.capabilities.isLive ? { text: 'Dismiss', changes: false, run: dismiss } : null,
   ].flatMap((offer) => (offer === null || (offer.changes && !cluster.capabilities.isLive) ? [] : offer));
 });
-/** Advice in words may quote its commands. */
-const hasCommands = computed(() => {
-  const { command, steps = [], text = '' } = finding.remedy ?? {};
-  return steps.length > 0 || command !== undefined || (offers.value.length === 0 && /\brun "/i.test(text));
-});
+/** Where the administrator must act, a check tells whether that has worked. */
+const isManual = computed(
+  () =>
+    commands.value.length + notes.value.length > 0 ||
+    finding.remedy?.command !== undefined ||
+    failure.value !== null ||
+    (offers.value.length === 0 && finding.remedy !== null && finding.severity !== 'info' && !isExamining.value),
+);
 /** Where the app cannot add a QDevice, the native command takes the place of the button. */
 const command = computed(() => {
   const { remedy } = finding;
@@ -108,15 +123,28 @@ const mayChange = computed(
 </script>
 
 <template>
+  <p v-for="{ text } in notes.filter((note) => note.text !== '')" :key="text" class="note" data-testid="diagnosis-note">
+    {{ text }}
+  </p>
+  <p v-if="failure !== null" class="note" data-testid="diagnosis-failed">The diagnosis has failed: {{ failure }}</p>
   <CommandBox v-if="command && !runsSteps" :command="command" :label="label" />
-  <FixCommands v-if="hasCommands && !runsSteps" class="commands" :cluster-id="cluster.id" :finding="finding" />
+  <p v-if="isExamining" class="note row-2 muted small-text" role="status" data-testid="diagnosing">
+    <LoaderCircle class="busy icon-14" aria-hidden="true" />Examining the nodes
+  </p>
+  <FixCommands
+    v-if="isManual && !runsSteps"
+    class="commands"
+    :cluster-id="cluster.id"
+    :finding="finding"
+    :commands="commands"
+  />
   <div v-if="offers.length > 0" class="buttons row-2">
     <Button
       v-for="offer in offers"
       :key="offer.text"
       size="s"
       :disabled="offer.changes && !mayChange"
-      data-testid="remedy"
+      :data-testid="offer.testId ?? 'remedy'"
       @click="offer.run()"
     >
       {{ offer.text }}
@@ -130,18 +158,33 @@ const mayChange = computed(
   >
     <summary>Commands</summary>
     <CommandBox v-if="command" :command="command" :label="label" />
-    <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
+    <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" :commands="commands" />
   </details>
 </template>
 
 <style scoped>
 .buttons,
-.commands {
+.commands,
+.note {
   margin-top: var(--gap-2);
 }
 
 .buttons {
   flex-wrap: wrap;
+}
+
+/* The words of a repair may be longer than the panel is wide. */
+.buttons > .button {
+  flex: initial;
+  height: auto;
+  min-height: 28px;
+  padding-block: var(--gap-1);
+  text-align: left;
+  white-space: normal;
+}
+
+.busy {
+  animation: turn 0.9s linear infinite;
 }
 
 .fold {

@@ -10,7 +10,7 @@ import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';
 import { nodeFacts } from '../diagram/node-facts.ts';
-import { needsRepair, openRepair } from '../stores/repair-offer.ts';
+import { offerRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
@@ -26,7 +26,7 @@ const guests = computed(() => {
   const known = cluster.members.flatMap((member) => member.guests ?? []);
   return known.length === 0 ? null : known.reduce((sum, one) => sum + one, 0);
 });
-const offersRepair = computed(() => !cluster.health.isSound && needsRepair(cluster));
+const repair = computed(() => (cluster.health.isSound ? null : offerRepair(cluster)));
 const now = useNow();
 const alarm = computed(() => describeAlarm(cluster.health.alarm, now.value));
 const about = computed(() =>
@@ -62,12 +62,12 @@ const about = computed(() =>
       <span v-else-if="!cluster.health.isSound" class="headline">{{ alarm }}</span>
     </a>
     <Button
-      v-if="offersRepair"
+      v-if="repair !== null"
       size="s"
       class="repair"
       :data-testid="`repair-${cluster.name}`"
-      @click="openRepair(cluster.id)"
-      >Repair…</Button
+      @click="repair.run()"
+      >{{ repair.text }}</Button
     >
   </div>
 </template>

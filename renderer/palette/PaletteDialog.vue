@@ -11,6 +11,7 @@ import { find } from './match.ts';
 import { inGroups, type Group } from './order.ts';
 import { settingEntries } from './setting-entries.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
+import ResetCountdown from '../shell/ResetCountdown.vue';
 import Name from '../ui/Name.vue';
 
 // Remembers the entries that were chosen in the palette lately, the newest first.
@@ -174,6 +175,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
       <DialogOverlay class="scrim" />
       <DialogContent class="palette" :aria-describedby="undefined" data-testid="palette">
         <DialogTitle class="unseen">Search or run a command</DialogTitle>
+        <ResetCountdown />
         <div class="field">
           <Search class="glass" aria-hidden="true" />
           <Name v-if="about !== null" class="about" :text="about.text" />

@@ -21,6 +21,7 @@ import {
   Upload,
   Wrench,
 } from '@lucide/vue';
+import { lowerFirst } from '../../agent/core/typography.ts';
 import type { Component } from 'vue';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { whyNot, type Action } from '../guests/why-not.ts';
@@ -29,7 +30,7 @@ import { LOCAL_FILE } from '../configuration/local-file.ts';
 import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { canRepair, openRepair } from '../stores/repair-offer.ts';
+import { offerRepair, offerUnseenSplit } from '../stores/repair-offer.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
 import { acceptsChanges } from '../words/procedure-words.ts';
@@ -99,10 +100,12 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     run,
     disabled: disabled || cluster.adopted?.readOnly !== undefined,
   });
-  if (!capabilities.isLive)
-    return canRepair(cluster)
-      ? [{ kind: 'item', text: 'Repair the cluster…', icon: Wrench, run: () => openRepair(clusterId) }]
-      : [];
+  const [repair, split] = [offerRepair(cluster), offerUnseenSplit(cluster)];
+  const repairs = [
+    ...(repair === null ? [] : [{ ...repair, text: `Repair the cluster: ${lowerFirst(repair.text)}` }]),
+    ...(split === null ? [] : [{ ...split, text: 'Repair a split brain with unreachable nodes…' }]),
+  ].map(({ run, text }): MenuItem => ({ kind: 'item', text, icon: Wrench, run }));
+  if (!capabilities.isLive) return repairs;
   const on = (screen: Screen, action: PageAction) => (): void => askPage(screen, action);
   const guests = (kind: 'create' | 'restore') => (): void => dialogs.open({ kind: 'guests', clusterId, ask: { kind } });
   const ha = (kind: 'add' | 'fencing' | 'pause') => (): void => {
@@ -151,10 +154,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
       item('Upload files…', Upload, on('files', 'upload')),
     ),
     item('Apply changes to corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
-    ...when(
-      !isOnTrial(cluster),
-      item('Repair the cluster…', Wrench, () => openRepair(clusterId), !canRepair(cluster)),
-    ),
+    ...repairs,
     ...when(
       members.some(({ hostId }) => hostId === null),
       item(

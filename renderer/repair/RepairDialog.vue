@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Check, ClipboardCopy, RefreshCw } from '@lucide/vue';
 import { computed, defineAsyncComponent, ref } from 'vue';
+import type { RepairRequest } from '../../electron/host/api.ts';
 import { announced } from '../configuration/edit-state.ts';
 import { useConfEditor } from '../configuration/store.ts';
 import { backend } from '../connection/backend.ts';
@@ -24,7 +25,11 @@ const EditorPane = defineAsyncComponent({
   loadingComponent: Loading,
 });
 
-const { clusterId, findingKey = undefined } = defineProps<{ clusterId: string; findingKey?: string | undefined }>();
+const { clusterId, firstRequest, opensFile } = defineProps<{
+  clusterId: string;
+  firstRequest: RepairRequest;
+  opensFile: boolean;
+}>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
@@ -34,7 +39,10 @@ const name = opened?.name ?? 'the cluster';
 /** The repair of a capture only shows its commands. */
 const isLive = opened?.capabilities.isLive !== false;
 
-const { choose, confirmed, isEdited, plan, planning, request, startOver, text } = useRepairPlan(clusterId, findingKey);
+const { choose, confirmed, isEdited, plan, planning, request, startOver, text } = useRepairPlan(
+  clusterId,
+  firstRequest,
+);
 
 const editor = useDrafts().hasConfEdit && fleet.cluster?.id === clusterId ? useConfEditor() : null;
 /** The unapplied edit under Configuration. An edit of an outdated file would undo somebody else's change. */
@@ -46,9 +54,9 @@ const hasOwnFile = computed(() => request.value.text !== undefined);
 /** The text exists only in this dialog. A planned draft is still stored under Configuration. */
 const hasEdit = computed(() => isEdited.value || (hasOwnFile.value && request.value.text !== draft.value));
 
-const tab = ref<'steps' | 'nodes' | 'file'>('steps');
+const tab = ref<'steps' | 'nodes' | 'file'>(opensFile ? 'file' : 'steps');
 const tabs = [
-  { value: 'steps', text: 'Cause and steps', testId: 'repair-steps-tab' },
+  { value: 'steps', text: 'Steps', testId: 'repair-steps-tab' },
   { value: 'nodes', text: 'Nodes', testId: 'repair-nodes-tab' },
   { value: 'file', text: 'Proposed corosync.conf', testId: 'repair-file-tab' },
 ] as const;
@@ -90,6 +98,7 @@ async function planWithEdit(): Promise<void> {
     :title="`Repair ${name}`"
     :width="780"
     :has-unsaved="hasEdit"
+    is-at-top
     data-testid="repair-dialog"
     @close="emit('close')"
   >
@@ -104,6 +113,7 @@ async function planWithEdit(): Promise<void> {
         label="Repair"
         :keep="['steps']"
         class="views"
+        :class="{ 'is-tall': tab !== 'steps' }"
         :aria-busy="planning.busy.value"
       >
         <template #steps>
@@ -120,8 +130,8 @@ async function planWithEdit(): Promise<void> {
             </Banner>
             <RepairSteps
               v-model:confirmed="confirmed"
-              :cluster-id="clusterId"
               :plan="plan"
+              :request="request"
               :is-current="isCurrent"
               @choose="choose"
             />
@@ -200,10 +210,13 @@ async function planWithEdit(): Promise<void> {
 </template>
 
 <style scoped>
-/* The height is fixed, so that the tabs stay in place. A long pane scrolls down to the footer. */
+/* The dialog is as tall as its steps. A long pane scrolls down to the footer. */
 .stack-3 > .views {
-  height: min(600px, 100vh - 196px);
   margin-bottom: calc(-1 * var(--gap-6));
+}
+
+.is-tall {
+  height: min(600px, 100vh - 240px);
 }
 
 .pane,

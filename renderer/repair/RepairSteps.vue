@@ -1,6 +1,8 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
+import { findingKey } from '../../agent/core/health/finding.ts';
+import { offerFixes } from '../../agent/core/repair/offer.ts';
 import type { RepairCause, RepairPlan, RepairRequest } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -9,10 +11,11 @@ import RepairChoice from './RepairChoice.vue';
 import RepairSides from './RepairSides.vue';
 import RepairStepList from './RepairStepList.vue';
 
-/** The causes of a failure, the decisions that the repair needs, and its steps. */
-const { plan } = defineProps<{
-  clusterId: string;
+/** The decisions that a repair needs, and its steps. The Health panel has the causes. */
+const { plan, request } = defineProps<{
   plan: RepairPlan;
+  /** The plan answers it. */
+  request: RepairRequest;
   /** False while a newer plan is being made. */
   isCurrent: boolean;
 }>();
@@ -40,34 +43,56 @@ const SPLIT_HINTS = {
   unseen: 'If the unreachable nodes are running with a quorum of their own, this is a split brain.',
 } as const;
 
-const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
-const isWaiting = computed(
+const hasChoice = computed(() => (plan.missingNodes ?? plan.strayNodes ?? plan.fileEdit ?? plan.keepData) !== null);
+const consequences = computed(() => plan.causes.filter(({ isOfChoice, kind }) => isOfChoice || kind === 'split-brain'));
+/** The values that the steps use, and what the choices are about. */
+const details = computed(() =>
+  plan.causes.flatMap((cause) => {
+    const isOfSteps = cause.purpose !== undefined && cause.advice === null && !cause.isDiagnosed;
+    return isOfSteps || (cause.kind === 'no-majority' && plan.missingNodes !== null) ? cause.details : [];
+  }),
+);
+/** A single fix needs no check box. */
+const fixes = computed(() => {
+  const all = plan.causes.flatMap(({ finding, isSelected }) => {
+    if (finding === undefined || isSelected === undefined) return [];
+    const key = findingKey(finding);
+    return isSelected || request.fixes?.[key] === false ? { key, isSelected, text: offerFixes([finding])?.text } : [];
+  });
+  return all.length > 1 || plan.steps.some(({ action }) => action.kind !== 'fix') ? all : [];
+});
+/** The cluster has changed since the button was offered. */
+const isOutdated = computed(
   () =>
-    plan.steps.length === 0 &&
-    plan.causes.some(({ commands, isSelected }) => commands?.length && isSelected === undefined),
+    plan.steps.length + plan.blockers.length + consequences.value.length + fixes.value.length === 0 && !hasChoice.value,
 );
 /** Commands that depend on the choice of the data follow that choice. */
-const isAfterChoice = (cause: RepairCause, index: number): boolean =>
-  plan.protection === undefined
-    ? plan.causes.slice(0, index).some(({ isMergeForecast }) => isMergeForecast)
-    : cause.kind === 'split-brain' && cause.commands !== undefined;
+const isAfterChoice = ({ commands, isMergeForecast }: RepairCause): boolean =>
+  !isMergeForecast && commands !== undefined;
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
 </script>
 
 <template>
   <div class="stack">
-    <Banner v-if="plan.causes.length === 0 && plan.blockers.length === 0" tone="quiet" data-testid="repair-healthy">
-      Nothing to repair: the files, keys, services and membership of
-      {{ unseen.length === 0 ? 'the nodes' : 'the connected nodes' }} are in order.
-      <template v-if="unseen.length > 0">Not checked: {{ listed(unseen) }}.</template> The health check covers other
-      problems.
+    <Banner v-if="isOutdated" tone="quiet" data-testid="repair-nothing">
+      The nodes were read again, and there is nothing to run now. The Health panel shows any fault that remains.
     </Banner>
-    <RepairCauses
-      :causes="plan.causes.filter((cause, index) => !isAfterChoice(cause, index))"
-      :cluster-id="clusterId"
-      :is-current="isCurrent"
-      @choose="emit('choose', $event)"
-    />
+    <RepairCauses :causes="consequences.filter((cause) => !isAfterChoice(cause))" />
+    <div v-if="details.length > 0" class="stack-1" data-testid="repair-details">
+      <p v-for="detail in details" :key="detail" class="breaks">{{ detail }}</p>
+    </div>
+    <div v-if="fixes.length > 0" class="stack-2" role="group" aria-label="Fixes to include">
+      <label v-for="{ key, isSelected, text } in fixes" :key="key" class="choice">
+        <input
+          type="checkbox"
+          :checked="isSelected"
+          :disabled="!isCurrent"
+          data-testid="repair-fix"
+          @change="emit('choose', { fixes: { [key]: !isSelected } })"
+        />
+        <span>{{ text }}</span>
+      </label>
+    </div>
 
     <RepairChoice
       v-if="plan.strayNodes !== null"
@@ -106,14 +131,12 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       :selected="plan.keepData.selected"
       @choose="emit('choose', { keepDataOf: $event })"
     />
-    <RepairCauses
-      :causes="plan.causes.filter(isAfterChoice)"
-      :cluster-id="clusterId"
-      :is-current="isCurrent"
-      @choose="emit('choose', $event)"
-    />
+    <RepairCauses :causes="consequences.filter(isAfterChoice)" />
 
-    <Banner v-if="plan.possibleSplit !== undefined" :tone="plan.possibleSplit === 'forced' ? 'warn' : 'quiet'">
+    <Banner
+      v-if="plan.possibleSplit !== undefined && !request.onlyFixes"
+      :tone="plan.possibleSplit === 'forced' ? 'warn' : 'quiet'"
+    >
       {{ SPLIT_HINTS[plan.possibleSplit] }}
       <template #action>
         <Button size="s" :disabled="!isCurrent" data-testid="repair-split" @click="emit('choose', { isSplit: true })">
@@ -146,9 +169,6 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
         <span>{{ text }}</span>
       </label>
     </div>
-    <p v-if="isWaiting" class="muted" data-testid="repair-waiting">
-      The app does not run these commands. Run them as root, and then check again.
-    </p>
     <section v-if="plan.steps.length > 0" class="stack-1">
       <h3 class="heading">Steps <span class="note muted">· no automatic rollback</span></h3>
       <p v-if="plan.notes.length > 0" class="muted" data-testid="repair-notes">{{ plan.notes.join(' ') }}</p>

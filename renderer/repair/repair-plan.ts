@@ -20,15 +20,14 @@ interface RepairPlanning {
   startOver(file?: string): Promise<void>;
 }
 
-/** `findingKey`: the finding whose button has opened the dialog. */
-export function useRepairPlan(clusterId: string, findingKey?: string): RepairPlanning {
+/** `first`: the request of the button that has opened the dialog. */
+export function useRepairPlan(clusterId: string, first: RepairRequest): RepairPlanning {
   const plan = shallowRef<ReviewedRepair | null>(null);
   const request = shallowRef<RepairRequest>({});
   const planning = useCall();
   const text = ref('');
   const confirmed = ref<string[]>([]);
   const isEdited = computed(() => text.value !== (plan.value?.conf.text ?? ''));
-  const first: RepairRequest = findingKey === undefined ? {} : { fixes: { [findingKey]: true } };
   let latest = first;
 
   function replan(next: RepairRequest): Promise<void> {
@@ -46,10 +45,10 @@ export function useRepairPlan(clusterId: string, findingKey?: string): RepairPla
 
   function startOver(file?: string): Promise<void> {
     text.value = plan.value?.conf.text ?? '';
-    return replan(file === undefined ? first : { text: file });
+    return replan(file === undefined ? { ...first, text: undefined } : { text: file });
   }
 
-  void startOver();
+  void replan(first);
   const choose = (choices: RepairRequest): Promise<void> =>
     replan({ ...latest, ...choices, ...(choices.fixes && { fixes: { ...latest.fixes, ...choices.fixes } }) });
   return { plan, request, planning, text, isEdited, confirmed, choose, startOver };

@@ -74,7 +74,8 @@ const dialogs = useDialogs();
     <RepairDialog
       v-else-if="dialogs.current.kind === 'repair'"
       :cluster-id="dialogs.current.clusterId"
-      :finding-key="dialogs.current.findingKey"
+      :first-request="dialogs.current.request"
+      :opens-file="dialogs.current.opensFile"
       @close="dialogs.close()"
     />
     <BridgeDialog

@@ -1,7 +1,7 @@
 /** The open dialog. There is at most one. */
 import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
-import type { BackupJobView, EngineKind, GuestDetails, GuestView } from '../../electron/host/api.ts';
+import type { BackupJobView, EngineKind, GuestDetails, GuestView, RepairRequest } from '../../electron/host/api.ts';
 import { afterDiscarding } from './unsaved-dialog.ts';
 
 /** The page asks these questions before it changes guests. Each has a dialog. */
@@ -75,7 +75,12 @@ type OpenDialog =
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number; readonly name?: string }
   | { readonly kind: 'capture' }
-  | { readonly kind: 'repair'; readonly clusterId: string; readonly findingKey?: string }
+  | {
+      readonly kind: 'repair';
+      readonly clusterId: string;
+      readonly request: RepairRequest;
+      readonly opensFile: boolean;
+    }
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }

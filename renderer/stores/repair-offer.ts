@@ -1,6 +1,10 @@
-/** Decides where the page offers the repair of a cluster. */
-import { findingKey, isFixedByDefault, isRepairable, type Finding } from '../../agent/core/health/finding.ts';
-import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
+/** Decides where the page offers a repair, and with which words. */
+import { listFindings } from '../../agent/core/health/checks/answers.ts';
+import { isFixedByDefault, type Finding } from '../../agent/core/health/finding.ts';
+import { isOfferedFor, listNotes } from '../../agent/core/repair/diagnosis.ts';
+import { offerFixes, type Offer } from '../../agent/core/repair/offer.ts';
+import { lowerFirst } from '../../agent/core/typography.ts';
+import type { ClusterMember, ClusterView, RepairRequest } from '../../electron/host/api.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import { captureOf } from '../routing/address.ts';
 import { useDialogs } from './dialogs.ts';
@@ -29,40 +33,58 @@ export function canRepair(cluster: ClusterView): boolean {
 const isConnected = ({ hostId }: ClusterMember): boolean => useFleet().host(hostId)?.connection.kind === 'connected';
 
 /** Repair can only print the steps for a node that the app is not logged in to. */
-export const canFix = (cluster: ClusterView, found: Finding): boolean =>
-  isRepairable(found) &&
+export const canRunSteps = (cluster: ClusterView, found: Finding): boolean =>
+  found.fix === 'steps' &&
   canRepair(cluster) &&
+  !listNotes(cluster.diagnosis?.notes ?? [], found).some(({ replacesSteps }) => replacesSteps) &&
   cluster.members.every((node) => isConnected(node) || !found.remedy?.steps?.some((step) => step.node === node.name));
 
-/** False for the alarms that a repair cannot clear, such as missing fencing, a failed link, or one node that is off. */
-export function needsRepair(cluster: ClusterView): boolean {
-  const { checkup, findings, members, quorum, writability } = cluster;
-  const lacksQDeviceVote = quorum.witness !== undefined && !quorum.witness.members.some(({ votes }) => votes);
-  const isBroken =
-    !quorum.quorate ||
-    writability === 'read-only' ||
-    lacksQDeviceVote ||
-    members.some((node) => node.status.isOut && isConnected(node)) ||
-    [...findings, ...members.flatMap((node) => node.findings ?? []), ...(checkup.last?.news ?? [])].some(
-      (found) => isFixedByDefault(found) && canFix(cluster, found),
-    );
-  return isBroken && canRepair(cluster);
-}
-
-/** The plan includes the steps of this finding, also where Repair would leave them out by default. */
-export const openRepair = (clusterId: string, found?: Finding): void =>
-  useDialogs().open({ kind: 'repair', clusterId, ...(found !== undefined && { findingKey: findingKey(found) }) });
+/** `opensFile`: the review begins with the proposed corosync.conf. */
+export const openRepair = (clusterId: string, request: RepairRequest, opensFile = false): void =>
+  useDialogs().open({ kind: 'repair', clusterId, request, opensFile });
 
 export interface RepairOffer {
   readonly text: string;
   run(): void;
 }
 
-/** The button that repairs this finding, or the whole cluster. Give it the test id `repair`. Null when there is nothing to run. */
-export function offerRepair(cluster: ClusterView, found?: Finding): RepairOffer | null {
-  const run = (): void => openRepair(cluster.id, found);
-  if (found === undefined) return needsRepair(cluster) ? { text: 'Repair…', run } : null;
-  if (canFix(cluster, found) || (found.isDeferred && canRepair(cluster))) return { text: 'Repair…', run };
-  if (found.fix !== 'diagnosis' || !canRepair(cluster)) return null;
-  return { text: found.impact === 'data' && needsRepair(cluster) ? 'Repair…' : 'Diagnose…', run };
+function toButton({ capabilities, id }: ClusterView, offer: Offer | null | undefined): RepairOffer | null {
+  if (!offer) return null;
+  const { kind, request, text } = offer;
+  return {
+    // The repair of a capture only shows its commands.
+    text: capabilities.isLive || kind !== 'steps' ? text : `Show how to ${lowerFirst(text)}`,
+    run: () => openRepair(id, request, kind === 'file'),
+  };
 }
+
+function findClusterOffer(cluster: ClusterView): Offer | null {
+  const { checkup, diagnosis, findings, health, members } = cluster;
+  const effects = listFindings(health.checks, 'no').flatMap((found) => found.effects ?? []);
+  const fixable = [
+    ...findings,
+    ...listFindings(health.checks, 'no').filter(({ message }) => !effects.some((effect) => effect.message === message)),
+    ...members.flatMap((node) => node.findings ?? []),
+    ...(checkup.last?.news ?? []),
+  ].filter((found) => isFixedByDefault(found) && canRunSteps(cluster, found));
+  const urgent = offerFixes(fixable.filter(({ remedy }) => remedy?.averts !== undefined));
+  // The other findings may be effects of what the diagnosis is about to find.
+  return urgent ?? diagnosis?.offer ?? (diagnosis?.isPending ? null : offerFixes(fixable));
+}
+
+function findOffer(cluster: ClusterView, found: Finding): Offer | null {
+  const { offer = null } = cluster.diagnosis ?? {};
+  if (!canRunSteps(cluster, found)) return offer !== null && isOfferedFor(offer, found) ? offer : null;
+  // Only a fix that runs against a clock may come before the protection of the data.
+  return offer?.kind === 'sides' && found.remedy?.averts === undefined ? offer : offerFixes([found]);
+}
+
+/** The button that repairs this finding, or the whole cluster. Give it the test id `repair`. Null when there is nothing to run. */
+export const offerRepair = (cluster: ClusterView, found?: Finding): RepairOffer | null =>
+  canRepair(cluster)
+    ? toButton(cluster, found === undefined ? findClusterOffer(cluster) : findOffer(cluster, found))
+    : null;
+
+/** For nodes that the app cannot reach, and that the administrator knows to have a quorum of their own. */
+export const offerUnseenSplit = (cluster: ClusterView): RepairOffer | null =>
+  canRepair(cluster) ? toButton(cluster, cluster.diagnosis?.unseenSplit) : null;

@@ -21,7 +21,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useJoining } from '../stores/joining.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { needsRepair } from '../stores/repair-offer.ts';
+import { offerRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
 import { useHostDrag } from '../ui/drag-host.ts';
 import DragLabel from '../ui/DragLabel.vue';
@@ -235,7 +235,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </Button>
         <Menu v-if="cluster.capabilities.isLive" :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
           <Button
-            :variant="cluster.health.isSound && !needsRepair(cluster) ? 'primary' : 'secondary'"
+            :variant="cluster.health.isSound && offerRepair(cluster) === null ? 'primary' : 'secondary'"
             :icon="Plus"
             data-testid="add-node"
             >Add a node</Button

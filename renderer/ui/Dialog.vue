@@ -12,6 +12,7 @@ import {
 import { nextTick, onScopeDispose, type VNode } from 'vue';
 import Button from './Button.vue';
 import IconButton from './IconButton.vue';
+import ResetCountdown from '../shell/ResetCountdown.vue';
 import { useUnsavedGuard } from '../stores/unsaved-dialog.ts';
 
 defineOptions({ inheritAttrs: false });
@@ -20,6 +21,7 @@ const {
   description = '',
   width = 480,
   hasUnsaved = false,
+  isAtTop = false,
 } = defineProps<{
   title: string;
   /** One sentence below the title. */
@@ -28,6 +30,8 @@ const {
   width?: number;
   /** Closing would lose typed text. A click beside the dialog is then ignored, and the other ways ask first. */
   hasUnsaved?: boolean;
+  /** Its top stays in place when its height changes. */
+  isAtTop?: boolean;
 }>();
 const emit = defineEmits<{ close: [] }>();
 
@@ -89,11 +93,13 @@ async function submit(event: KeyboardEvent): Promise<void> {
       <DialogOverlay class="scrim" />
       <DialogContent
         class="dialog"
+        :class="{ 'at-top': isAtTop }"
         :style="{ width: `${width}px` }"
         v-bind="{ ...$attrs, onKeydown: submit, ...(description === '' ? { 'aria-describedby': undefined } : {}) }"
         @open-auto-focus="focusFirst"
         @pointer-down-outside="(event: Event) => hasUnsaved && event.preventDefault()"
       >
+        <ResetCountdown />
         <header class="head">
           <div class="words fills">
             <DialogTitle class="title-l">{{ title }}</DialogTitle>
@@ -145,6 +151,13 @@ async function submit(event: KeyboardEvent): Promise<void> {
   background: var(--surface);
   box-shadow: var(--shadow-3);
   animation: rise var(--calm) var(--ease);
+}
+
+.at-top {
+  --top: clamp(var(--gap-6), 50vh - 360px, 120px);
+
+  max-height: calc(100vh - var(--top) - var(--gap-6));
+  margin-top: var(--top);
 }
 
 .dialog:focus-visible {

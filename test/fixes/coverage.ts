@@ -17,8 +17,26 @@ async function loadExports(folder: string): Promise<unknown[]> {
 const isProof = (value: unknown): value is Proof<never> =>
   typeof value === 'object' && value !== null && 'faults' in value;
 
-/** Every exported proof counts, because `npm run check:unused` fails on one that no test imports. */
-export const listProvedFaults = async (): Promise<string[]> =>
-  (await loadExports('proofs')).filter(isProof).flatMap(({ faults }) => faults);
+export interface Coverage {
+  /** The faults whose fix has run as the app shows it. */
+  readonly fixed: readonly string[];
+  /** The faults that a test provokes, and then ends in a way of its own. */
+  readonly detected: readonly string[];
+  readonly unprovoked: readonly Unprovoked[];
+}
 
-export const listUnprovoked = async (): Promise<Unprovoked[]> => (await loadExports('unprovoked')) as Unprovoked[];
+/** Every exported proof counts, because `npm run check:unused` fails on one that no test imports. */
+export async function loadCoverage(): Promise<Coverage> {
+  const proofs = (await loadExports('proofs')).filter(isProof);
+  const listFaults = (kind: 'fix' | 'detection'): string[] => [
+    ...new Set(
+      proofs.flatMap(({ byHand, faults, proves = byHand ? 'detection' : 'fix' }) => (proves === kind ? faults : [])),
+    ),
+  ];
+  const fixed = listFaults('fix');
+  return {
+    fixed,
+    detected: listFaults('detection').filter((fault) => !fixed.includes(fault)),
+    unprovoked: (await loadExports('unprovoked')) as Unprovoked[],
+  };
+}

@@ -3,13 +3,26 @@ import type { Finding } from '../../agent/core/health/finding.ts';
 import type { RepairRequest } from '../../agent/core/repair/plan-types.ts';
 import type { FaultId } from '../../agent/core/health/finding-ids.ts';
 
-/** Shows on a real cluster that the fix of a fault works. `Rig` is whatever its test file passes to the runner. */
-export interface Proof<Rig> {
+/** Shows on a real cluster that a fault is detected, and that its fix works. `Rig` is whatever its test file passes to the runner. */
+export type Proof<Rig> = Provocation<Rig> &
+  ({ readonly byHand?: undefined; readonly proves?: undefined } | ByHand<Rig>);
+
+/** The runner itself only runs the steps that the app shows, so a proof without this always proves the fix. */
+interface ByHand<Rig> {
+  /** Runs before the steps of the finding, if it has any. */
+  byHand(rig: Rig, finding: Finding): Promise<void>;
+  /**
+   * `fix`: the fault ends by the steps, the button, or a command or value that is read from the finding.
+   * `detection`: the proof ends the fault in a way of its own, so wrong advice would pass too.
+   * `other-case`: it provokes only a side case of the entry, which is therefore listed in unprovoked/.
+   */
+  readonly proves: 'fix' | 'detection' | 'other-case';
+}
+
+interface Provocation<Rig> {
   /** Ids of the catalogue. The app must report each of them, as a finding or as an effect of one. */
   readonly faults: readonly FaultId[];
   provoke(rig: Rig): Promise<void>;
-  /** Only for advice in words. It does literally what the text says, with the commands that the text quotes. */
-  byHand?(rig: Rig, finding: Finding): Promise<void>;
   /** The line that the administrator types when a printed command asks, such as a password. */
   readonly typed?: string;
   /** The choices in the Repair dialog. With `byHand`, the planner of Repair runs only if this is set. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entryOf } from '../../agent/core/health/faults/catalogue.ts';
+import { DIAGNOSED_FAULTS } from '../../agent/core/health/faults/diagnosed.ts';
 import { findingKey, toFixTarget, withEffects, type Finding } from '../../agent/core/health/finding.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { quote } from '../../agent/core/shell-word.ts';
@@ -33,11 +34,12 @@ const clusterOf = ({ app }: ProofRig): ClusterView =>
   app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length)[0] ??
   assert.fail('the app shows no cluster');
 
-/** The findings that the page shows: those of the cluster, its nodes, its checks and its last health check. */
+/** The findings that the page shows: those of the cluster, its nodes, its checks, its diagnosis and its last health check. */
 function listShown(rig: ProofRig): Finding[] {
-  const { checkup, findings, health, members } = clusterOf(rig);
+  const { checkup, diagnosis, findings, health, members } = clusterOf(rig);
   const ofChecks = health.checks.flatMap(({ results }) => results.flatMap(({ finding }) => finding ?? []));
   const all = [
+    ...(diagnosis?.causes ?? []),
     ...findings,
     ...(checkup.last?.news ?? []),
     ...ofChecks,
@@ -67,7 +69,9 @@ async function readAgain(rig: ProofRig, faults: readonly FaultId[]): Promise<voi
   const { api } = rig.app;
   for (const { connection, id } of rig.app.snapshot().hosts)
     if (connection.kind !== 'connected') await api.reconnect(id);
-  const fault = faults.find((id) => entryOf({ id }).healthCheck !== undefined) ?? 'other';
+  const fault =
+    faults.find((id) => entryOf({ id }).healthCheck !== undefined || DIAGNOSED_FAULTS.includes(entryOf({ id }))) ??
+    'other';
   await api.checkAgain(clusterOf(rig).id, { fault, check: null, nodes: [], subjects: [], sources: [] });
 }
 
@@ -103,17 +107,15 @@ async function repair(rig: ProofRig, wanted: readonly Finding[], choices: Repair
   const plan = await api.planRepair(clusterId, request);
   log(`plan:\n${describePlan(plan)}`);
   if (plan.steps.length === 0) return 'Repair has no steps.';
-  for (const found of own) {
-    const key = findingKey(found);
-    const planned = plan.steps.flatMap(({ action, command, title, where }) =>
-      action.kind === 'fix' && action.key === key ? { node: where, title, command } : [],
-    );
-    if (
-      JSON.stringify(planned) !==
-      JSON.stringify(found.remedy?.steps?.map(({ command, node, title }) => ({ node, title, command })))
-    )
-      return `Repair does not have the steps of the finding ${key}: ${JSON.stringify(found.remedy?.steps)}`;
-  }
+  // Findings that share a fix have its steps only once.
+  for (const { command, node } of own.flatMap(({ remedy }) => remedy?.steps ?? []))
+    if (!plan.steps.some((step) => step.where === node && step.command === command))
+      return `Repair does not have this step of a finding: ${node}# ${command}`;
+  const shown = own.flatMap(({ remedy }) => remedy?.steps ?? []).map(({ command }) => command);
+  const other = plan.steps.find(
+    ({ action, command }) => action.kind === 'fix' && fixes[action.key] === true && !shown.includes(command),
+  );
+  if (other !== undefined) return `Repair has a step that no finding shows: ${other.command}`;
   const confirmed = plan.confirmations.map(({ id }) => id);
   const { operation } = await api.repair(clusterId, request, { planId: plan.id, confirmed });
   const view = () => rig.app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail();

@@ -8,7 +8,7 @@ import { runtimeMembers } from '../tool-output/read-cmap.ts';
 import type { InterfaceAddress } from '../tool-output/machine-questions.ts';
 import type { RepairHost } from './evidence.ts';
 import { ownsAddress, loadedKeysOf, hasMember, addressesOf, engineOf } from './host.ts';
-import { rosterOf, causeOn, type Member } from './roster.ts';
+import { rosterOf, correctionOn, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 type Address = InterfaceAddress;
@@ -110,7 +110,7 @@ export function fixAddresses(text: string, hosts: readonly RepairHost[]): { text
   }
   return {
     text: fixed,
-    causes: causeOn('address-changed', [...moved], 'corosync.conf has a wrong address for', details),
+    causes: correctionOn('address-changed', [...moved], 'Update the address of', details),
   };
 }
 
@@ -123,6 +123,7 @@ export function checkAddresses(text: string, members: readonly Member[]): Findin
   const hasSpareLink = linksOf(text).length > 1;
   return {
     blockers: wrong.flatMap((found) => (found.isFatal ? `${found.text} Enter the correct address in the file.` : [])),
+    ...(wrong.some(({ isFatal }) => isFatal) && { needsEdit: true }),
     warnings: [
       ...wrong.flatMap((found) => (found.isFatal || !hasSpareLink ? [] : `${found.text} That link will remain down.`)),
       ...members.flatMap((member) => findStaleHosts(member, members)),

@@ -1,5 +1,4 @@
 /** Adds the findings that have no steps to the causes of a plan, so that the repair never contradicts the alarm. */
-import { USE_DIAGNOSIS, USE_REPAIR } from '../conf/repair-advice.ts';
 import { withEffects, type Finding } from '../health/finding.ts';
 import { STORE_FAILED } from '../health/node/store-fault.ts';
 import type { ClusterEvidence } from './evidence.ts';
@@ -54,17 +53,9 @@ export function withAssessedCauses(
     const cause = { ...toCause(finding), commands: commands ?? [], ...(plan.protection && { details: [] }) };
     if (id === 'running-twice' ? commands === null : hasOwnSteps && !isOutage(finding))
       return { ...cause, advice: null };
-    if (isSplit)
-      return {
-        ...cause,
-        advice: 'Two copies can corrupt shared data. The data that you keep decides which copy stays.',
-      };
-    const advice = cause.advice
-      ?.replace(USE_REPAIR, '')
-      .replace(USE_DIAGNOSIS, 'No known cause was found on the nodes.')
-      .replace(/ +/g, ' ')
-      .trim();
-    return { ...cause, advice: advice || 'The repair has no steps for this.' };
+    if (!isSplit) return { ...cause, advice: cause.advice || 'The repair has no steps for this.' };
+    const advice = 'Two copies can corrupt shared data. The data that you keep decides which copy stays.';
+    return { ...cause, advice, ...(plan.keepData !== null && { isOfChoice: true }) };
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };

@@ -1,4 +1,4 @@
-/** Finds nodes whose authkey is missing, too short or different, and the node to copy it from. */
+/** Chooses the key that the cluster keeps, and the nodes that must receive it. */
 import { MIN_KEY_LENGTH } from '../conf/encryption.ts';
 import { model, parse, protectionOf } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
@@ -8,7 +8,7 @@ import { engineAgeOf, clockOf } from '../health/observation/host-state.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
 import { diskConfOf, isIn, loadedKeysOf } from './host.ts';
 import type { RepairHost } from './evidence.ts';
-import { causeOn, type Member } from './roster.ts';
+import { correctionOn, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
 export interface KeyRepair extends Findings {
@@ -18,6 +18,8 @@ export interface KeyRepair extends Findings {
   readonly isNew: boolean;
   readonly receivers: readonly Member[];
 }
+
+const COPY_KEY = 'Copy the key to';
 
 export const findKeyFile = (text: string): string => model(parse(text)).totem.keyFile ?? '/etc/corosync/authkey';
 
@@ -67,7 +69,7 @@ export function planKey(text: string, members: readonly Member[], main: RankedPa
   const wrong = members.filter((member) => best === undefined || digestOf(member) !== digestOf(best));
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
   const faulty = wrong.filter(({ node }) => node.cleared === undefined);
-  return { ...repair, causes: causeOn('authkey', faulty, 'The authkey is missing or different on') };
+  return { ...repair, causes: correctionOn('authkey', faulty, repair.isNew ? 'Create a new key for' : COPY_KEY) };
 }
 
 function planInlineKey(text: string, members: readonly Member[], main: RankedPartition | undefined): KeyRepair {
@@ -80,8 +82,8 @@ function planInlineKey(text: string, members: readonly Member[], main: RankedPar
   );
   if (source === undefined || splitAtHiddenKey(text).length === 1) {
     const blocker = `The value of totem.key could not be read from any node. Delete the line with "${HIDDEN_KEY}" from the proposed file. The repair will then set up an authkey file instead.`;
-    return { source: null, isNew: false, receivers: [], blockers: [blocker] };
+    return { source: null, isNew: false, receivers: [], blockers: [blocker], needsEdit: true };
   }
   const receivers = holders.filter(({ node }) => inlineKeyOf(node) !== inlineKeyOf(source.node));
-  return { source, isNew: false, receivers, causes: causeOn('authkey', receivers, 'totem.key is different on') };
+  return { source, isNew: false, receivers, causes: correctionOn('authkey', receivers, COPY_KEY) };
 }

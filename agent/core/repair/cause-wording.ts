@@ -1,9 +1,6 @@
-/**
- * Words the causes of a plan with the findings of the assessment, so that the repair and the status say the same. The planner only
- * names the nodes that it corrects, and adds what no finding has, such as the address that the proposed file uses.
- */
-import { listed } from '../conf/named-node.ts';
-import { firstSentence, type Finding } from '../health/finding.ts';
+/** Words the corrections of a plan with the findings of the assessment. The planner only names the nodes that it corrects. */
+import type { Finding } from '../health/finding.ts';
+import { withoutFullStop } from '../typography.ts';
 import type { CauseKind, RepairCause } from './plan-types.ts';
 import type { FaultId } from '../health/finding-ids.ts';
 
@@ -24,33 +21,22 @@ export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly FaultId
   'not-a-member': ['not-a-member', 'node-deleted'],
   'service-stopped': ['stopped', 'pacemaker-stopped', 'no-tree', 'pmxcfs-local', 'node-failed'],
   'service-masked': ['masked'],
-  qdevice: ['qdevice-leftover'],
+  qdevice: ['qdevice-leftover', 'witness-no-vote'],
+  'tree-emptied': ['tree-emptied'],
+  'database-damaged': ['node-database-damaged'],
 };
 
 const selectFindings = (findings: readonly Finding[], cause: RepairCause): Finding[] =>
   findings.flatMap((found) =>
     FAULTS_OF_KIND[cause.kind]?.includes(found.fault ?? 'other') === true &&
-    found.nodes.some((name) => cause.nodes.includes(name))
+    (found.nodes.length === 0 || cause.nodes.length === 0 || found.nodes.some((name) => cause.nodes.includes(name)))
       ? found
       : selectFindings(found.effects ?? [], cause),
   );
 
-const listEvidence = ({ evidence }: Finding): string[] =>
-  [...Map.groupBy(evidence, ({ text }) => text)].map(
-    ([text, same]) => `${listed(same.map(({ node }) => node))}: ${text}`,
-  );
-
-/** A cause keeps its own title where it has several findings, or where the planner has seen more than the status. */
-export function withFindingsAsCauses(causes: readonly RepairCause[], findings: readonly Finding[]): RepairCause[] {
-  const shown = new Set<Finding>();
-  return causes.map((cause) => {
-    const own = selectFindings(findings, cause).filter((found) => !shown.has(found));
-    for (const found of own) shown.add(found);
-    const [only] = own.length === 1 ? own : [];
-    // The message of a node's own finding begins with its effect, so it makes no title.
-    if (only === undefined || only.isFromNode || cause.nodes.some((name) => !only.nodes.includes(name)))
-      return { ...cause, details: [...own.map(({ message }) => message), ...cause.details] };
-    const details = cause.details.length > 0 ? cause.details : listEvidence(only);
-    return { ...cause, title: firstSentence(only).replace(/\.$/, ''), details };
+/** A correction that no finding explains, because a fact could not be read, keeps its purpose as its title. */
+export const withFindingsAsCauses = (causes: readonly RepairCause[], findings: readonly Finding[]): RepairCause[] =>
+  causes.map((cause) => {
+    const leads = new Set(selectFindings(findings, cause).map(({ lead }) => lead));
+    return cause.isDiagnosed || leads.size === 0 ? cause : { ...cause, title: withoutFullStop([...leads].join(' ')) };
   });
-}

@@ -3,6 +3,7 @@ import { plainAddress } from '../conf/address.ts';
 import { listClones } from '../health/cluster/clones.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
+import { withoutFullStop } from '../typography.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { nameOf, ownsAddress } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
@@ -27,6 +28,7 @@ export const findClones = (members: readonly Member[], { hosts }: ClusterEvidenc
       if (!isNamesake || shared === undefined) return [];
       return {
         kind: 'network',
+        isDiagnosed: true,
         nodes: [name],
         title: `The address ${shared.address} of ${name} is in use twice`,
         details: [`The hosts ${loginOf(node)} and ${loginOf(other)} both have this address and the name ${name}.`],
@@ -53,7 +55,14 @@ export function withClones(plan: Draft, { agentProgram, assessment, hosts }: Clu
   });
   const causes = clones.map(({ message }): RepairCause => {
     const advice = canAddSteps(plan) ? null : 'Fix the other causes first, or shut down the clone.';
-    return { kind: 'not-a-member', nodes: [], title: message.replace(/\.$/, ''), details: [], advice };
+    return {
+      kind: 'not-a-member',
+      nodes: [],
+      title: withoutFullStop(message),
+      purpose: 'Separate the clone',
+      details: [],
+      advice,
+    };
   });
   if (clones.length === 0 || !canAddSteps(plan)) return { ...plan, causes: [...plan.causes, ...causes] };
   return {

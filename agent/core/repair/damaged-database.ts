@@ -4,7 +4,7 @@ import { quote } from '../shell-word.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { isRunning, nameOf } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
-import { causeOn } from './roster.ts';
+import { correctionOn } from './roster.ts';
 import { stepOn, type Draft } from './step.ts';
 
 const NO_SOURCE =
@@ -23,7 +23,7 @@ export function withDamagedDatabases(plan: Draft, evidence: ClusterEvidence): Dr
   if (damaged.length === 0) return plan;
   const names = damaged.map(({ name }) => name);
   const details = damaged.map(({ damage, name }) => `${name}: ${damage}`);
-  const found = causeOn('database-damaged', damaged, 'The database of /etc/pve is damaged on', details);
+  const found = correctionOn('database-damaged', damaged, 'Reset the database on', details);
   const isSymptom = ({ kind, nodes }: RepairCause): boolean =>
     kind === 'service-stopped' && nodes.every((name) => names.includes(name));
   const causes = [...found, ...plan.causes.filter((other) => !isSymptom(other))];

@@ -19,16 +19,12 @@ export function withDeletedNodes(
   const node = listDeletedNodes(assessment.facts).find(({ canRejoin, name }) => canRejoin && selected.includes(name));
   if (node === undefined) return plan;
   const { addresses, name, nodeId, votes } = node;
-  const cause = {
-    kind: 'not-a-member',
-    nodes: [name],
-    title: `${name} was deleted from the cluster`,
-    details: [],
-  } as const;
+  const purpose = `Add ${name} again`;
+  const cause = { kind: 'not-a-member', nodes: [name], title: purpose, purpose, details: [] } as const;
   const text = addNode(plan.conf.text, { addresses, name, nodeId, votes });
   if (!text.ok) {
     const advice = `It cannot be added again: ${text.error}. Separate it, and then join it.`;
-    return { ...plan, causes: [...plan.causes, { ...cause, advice }] };
+    return { ...plan, causes: [...plan.causes, { ...cause, advice, isOfChoice: true }] };
   }
   const next = planWith(text.value);
   // Its old file and its stopped Corosync only follow from the deletion.

@@ -9,7 +9,7 @@ import { sharedConfOf, nameOf, isQuorate } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
 import { stepOn, type Draft } from './step.ts';
 
-const TITLE = '/etc/pve has lost all its files';
+const PURPOSE = 'Restore /etc/pve from the backup';
 
 function describeAge(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / 60_000));
@@ -38,7 +38,15 @@ export function withEmptiedTree(plan: Draft, evidence: ClusterEvidence): Draft {
   const steps = others.every(({ action }) => action.kind === 'back-up') ? [] : others;
   const causes = steps.length > 0 ? plan.causes : plan.causes.filter(({ advice }) => advice !== null);
   const finish = (own: Partial<RepairCause>, changes: Partial<Draft> = {}): Draft => {
-    const cause = { kind: 'tree-emptied', nodes: [], title: TITLE, details: [], advice: null, ...own } as const;
+    const cause = {
+      kind: 'tree-emptied',
+      nodes: [],
+      title: PURPOSE,
+      purpose: PURPOSE,
+      details: [],
+      advice: null,
+      ...own,
+    } as const;
     return { ...plan, steps, causes: [cause, ...causes], ...changes };
   };
   if (nodes.some((host) => emptiedOf(host)?.backup === undefined))

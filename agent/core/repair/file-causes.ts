@@ -1,4 +1,4 @@
-/** Finds the nodes with a copy of corosync.conf that is invalid, or differs from the file that the repair starts from. */
+/** Lists the nodes whose copies of corosync.conf are replaced by the file that the repair starts from. */
 import { configVersionOf } from '../conf/index.ts';
 import { hasInvalidCopy } from '../health/cluster/conf-faults.ts';
 import type { BaseConf } from './choose-conf.ts';
@@ -6,7 +6,7 @@ import { findErrors, haveSameSettings, isCopyOf, isValid } from './conf-files.ts
 import { hasSharedConf, type ClusterEvidence, type RepairHost } from './evidence.ts';
 import { sharedConfOf, isRunning, isUnread, diskConfOf } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
-import { causeOn } from './roster.ts';
+import { causeOn, correctionOn, diagnosed } from './roster.ts';
 import type { UnloadedEdit } from './unloaded-edit.ts';
 
 export const DISK_FILE = '/etc/corosync/corosync.conf';
@@ -45,8 +45,11 @@ export function findFileCauses(
     .flatMap(({ node }) => (hasInvalidCopy(node.observation) ? [] : listCopies(node)))
     .flatMap((copy) => (copy?.trim() ? findErrors(copy, evidence).slice(0, 1) : []))
     .map(({ line, message }) => `Line ${line}: ${message}`);
+  const restore = 'Restore corosync.conf on';
   return [
-    ...causeOn('invalid-file', invalid, 'corosync.conf is invalid, empty or missing on', [...new Set(errors)]),
-    ...causeOn('files-differ', different, "corosync.conf differs from the cluster's on"),
+    ...(errors.length === 0
+      ? correctionOn('invalid-file', invalid, restore)
+      : diagnosed(causeOn('invalid-file', invalid, 'corosync.conf has an error on', [...new Set(errors)]), restore)),
+    ...correctionOn('files-differ', different, 'Update corosync.conf on'),
   ];
 }

@@ -1,9 +1,11 @@
 /** Adds the steps of the findings to a plan. The rule that finds a fault builds them; this file only selects and orders them. */
 import { entryOf } from '../health/faults/catalogue.ts';
 import { findingKey, isFixedByDefault, withEffects, type CheckId, type Finding } from '../health/finding.ts';
+import { withoutFullStop } from '../typography.ts';
 import type { ClusterEvidence, HostLogin } from './evidence.ts';
 import type { CauseKind, RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
 import { formatScript } from './script.ts';
+import { confirmsFencing } from './signs-of-life.ts';
 
 interface FixSources {
   /** Those of the assessment that no other finding explains. */
@@ -46,13 +48,30 @@ const isEffect = ({ check }: Finding): boolean => check === 'recovery' || check 
 const runsAlone = ({ check, remedy }: Finding): boolean =>
   check === 'quorum' || check === 'configuration' || remedy?.confirmation !== undefined;
 
+/** Tells whether the steps of `other` also fix this finding, and with the same checks before them. */
+const includesFix = (other: Finding, found: Finding): boolean =>
+  [undefined, other.remedy?.confirmation].includes(found.remedy?.confirmation) &&
+  (!confirmsFencing(found) || confirmsFencing(other)) &&
+  stepsOf(found).every((step) =>
+    stepsOf(other).some(({ command, node }) => node === step.node && command === step.command),
+  );
+
+/** Findings may share a fix, which then runs once. One that must run first does not wait for a later one. */
+const withoutSharedFixes = (selected: readonly Finding[]): Finding[] =>
+  selected.filter((found, index) => {
+    const mayWait = rankOf(found) >= 0 && found.remedy?.averts === undefined;
+    return !selected.some(
+      (other, at) => includesFix(other, found) && (at < index || (mayWait && !includesFix(found, other))),
+    );
+  });
+
 /** `isSelected`: missing where Repair cannot run the steps. */
 export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
   const { evidence, message, nodes, remedy } = finding;
   return {
     kind: 'finding',
     nodes,
-    title: message.replace(/\.$/, ''),
+    title: withoutFullStop(message),
     details: evidence.map(({ node, text }) => `${node}: ${text}`),
     advice: isSelected === true ? null : (remedy?.text ?? null),
     commands: isSelected === true ? [] : stepsOf(finding).map(({ command, node }) => ({ where: node, command })),
@@ -75,6 +94,7 @@ export function withFixes(
   // A process that hangs hides the facts that the planner needs.
   const plan = silent.length === 0 ? planned : { ...planned, steps: [], script: '', confirmations: [] };
   const choiceOf = (found: Finding): boolean | undefined => request.fixes?.[findingKey(found)];
+  const { onlyFixes = false } = request;
   const isRunnable = (found: Finding): boolean =>
     found.fix === 'steps' &&
     request.text === undefined &&
@@ -99,7 +119,9 @@ export function withFixes(
     (hasOwnSteps || (isDisturbed && isEffect(found)));
   const isNotable = (found: Finding): boolean =>
     findings.includes(found) ? found.severity !== 'info' : isFixedByDefault(found);
-  const shown = all.filter((found) => choiceOf(found) !== undefined || (isNotable(found) && !mustWait(found)));
+  const shown = all.filter(
+    (found) => choiceOf(found) !== undefined || (!onlyFixes && isNotable(found) && !mustWait(found)),
+  );
   const selected = shown.filter((found) => isRunnable(found) && (choiceOf(found) ?? isFixedByDefault(found)));
   const causes = shown.map((found) => toCause(found, isRunnable(found) ? selected.includes(found) : undefined));
   const hung = [...silent, ...(hasOwnSteps ? selected : shown).filter(comesFirst).flatMap(({ nodes }) => nodes)];
@@ -112,30 +134,34 @@ export function withFixes(
         !SYMPTOMS.includes(kind) || nodes.length === 0 || !nodes.every((name) => hung.includes(name)),
     )
     .filter(({ commands = [], kind }) => kind !== 'service-hung' || !commands.some(isInFix));
-  if (selected.length === 0) return { ...plan, causes: [...causes, ...others] };
+  if (selected.length === 0 && !onlyFixes) return { ...plan, causes: [...causes, ...others] };
 
-  const keepsPlan = hasOwnSteps && !selected.some((found) => runsAlone(found) || comesFirst(found));
+  const keepsPlan = hasOwnSteps && !onlyFixes && !selected.some((found) => runsAlone(found) || comesFirst(found));
   const own = keepsPlan ? plan.steps : [];
-  const added = selected.flatMap((found) =>
+  const running = withoutSharedFixes(selected);
+  const added = running.flatMap((found) =>
     stepsOf(found).map(({ command, node, title }): Omit<RepairStep, 'id'> => {
       const action = { kind: 'fix', key: findingKey(found) } as const;
       return { title, where: node, hostId: logins.get(node)?.id ?? '', command, input: null, action };
     }),
   );
-  const confirmations = selected.flatMap((found, index) => {
+  const confirmations = running.flatMap((found, index) => {
     const text = found.remedy?.confirmation;
-    return text === undefined ? [] : { id: `fix-${index + 1}`, text };
+    const isFirst = running.findIndex(({ remedy }) => remedy?.confirmation === text) === index;
+    return text === undefined || !isFirst ? [] : { id: `fix-${index + 1}`, text };
   });
   const isPartial =
     !keepsPlan && (hasOwnSteps || plan.blockers.length > 0 || plan.causes.some(({ advice }) => advice === null));
   const postpone = (cause: RepairCause): RepairCause =>
-    isPartial && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
+    isPartial && cause.advice === null ? { ...cause, advice: 'The repair offers this after these steps.' } : cause;
   const fixed: RepairPlan = {
     ...plan,
     causes: [...causes, ...others.filter(({ kind }) => kind !== 'unknown').map(postpone)],
     steps: [...own, ...added.map((step, index) => ({ id: `${own.length + index + 1}-fix`, ...step }))],
     confirmations: [...(keepsPlan ? plan.confirmations : []), ...confirmations],
     ...(isPartial && { isPartial }),
+    // The choices of the planner do not change these steps.
+    ...(onlyFixes && { missingNodes: null, strayNodes: null, fileEdit: null, keepData: null }),
     // The blockers, warnings and notes of the planner are about its own steps.
     blockers: [],
     notes: keepsPlan
@@ -145,7 +171,7 @@ export function withFixes(
           .map((reason) => `The rest of the repair cannot run yet: ${reason}`),
     warnings: [
       ...(keepsPlan ? plan.warnings : []),
-      ...selected.flatMap(({ remedy }) =>
+      ...running.flatMap(({ remedy }) =>
         remedy?.isTemporary === true ? `"${remedy.steps?.[0]?.title}" does not last across a reboot.` : [],
       ),
     ],

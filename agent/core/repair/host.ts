@@ -126,5 +126,5 @@ export function resourcesOf({ ha, observation }: RepairHost): StoredHa['resource
 /** A sentence for each fact that could not be read, and without which a repair is unsafe. */
 export const listUnread = ({ agent, observation, unread }: RepairHost): string[] =>
   [...listGaps(observation, agent ? ['diskConf', 'sharedConf'] : ['diskConf', 'processes', 'units']), ...unread].map(
-    (gap) => `Could not read ${visibleText(gap)} Correct that, and then read the nodes again.`,
+    (gap) => `Could not read ${visibleText(gap)} Correct that, and then check again.`,
   );

@@ -217,7 +217,7 @@ const describeBareHosts = (nodes: readonly string[]): RepairCause => ({
   nodes,
   title: `The agent is missing or not responding on ${listed(nodes)}`,
   details: ['The app is logged in there, but the repair needs the agent.'],
-  advice: 'Install the agent with the button of its finding, or under Hosts. Then read the nodes again.',
+  advice: 'Install the agent with the button of its finding, or under Hosts.',
 });
 
 function describeMissing(

@@ -142,6 +142,7 @@ export function planCopyMerge(
   const pending: RepairCause = {
     kind: 'network',
     isMergeForecast: true,
+    isOfChoice: true,
     nodes: options.flatMap((side) => nodeNames(side.members)),
     title: `/etc/pve of ${winner.label} replaces that of ${labels(replaced(winner))} when the network works again`,
     details: [reason, ...rivals.map((side) => describeDifferences(side, winner))],

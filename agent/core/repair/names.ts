@@ -6,7 +6,7 @@ import { runtimeMembers } from '../tool-output/read-cmap.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, ownsAddress, loadedKeysOf } from './host.ts';
-import { listNodes, rosterOf, causeOn, type ListedNode, type Member } from './roster.ts';
+import { listNodes, rosterOf, correctionOn, type ListedNode, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import { stepOn, type Step } from './step.ts';
 
@@ -107,9 +107,8 @@ getent ahosts "$name" | cut -d ' ' -f 1 | grep -qxF "$address" || { echo "$name 
 export function planNames(fixes: readonly NameFix[], backupDirectory: string): Findings & { readonly steps: Step[] } {
   const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;
   const members = [...new Set(fixes.map(({ member }) => member))];
-  const details = fixes.map((fix) => `/etc/hosts on ${fix.member.name} needs the line ${lineOf(fix)}.`);
   return {
-    causes: causeOn('name-resolution', members, 'A host name does not resolve correctly on', details),
+    causes: correctionOn('name-resolution', members, 'Correct /etc/hosts on'),
     confirmations: fixes.map((fix) => ({
       id: `hosts:${fix.member.name}:${fix.hostname}`,
       text: `Add ${lineOf(fix)} to /etc/hosts on ${fix.member.name}, and remove ${fix.hostname} from its other lines.`,

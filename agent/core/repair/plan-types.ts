@@ -1,6 +1,6 @@
 /** The output of the repair planner. The page shows it as it is. */
 import type { Diagnostic } from '../conf/index.ts';
-import type { Finding } from '../health/finding.ts';
+import type { Evidence, Finding } from '../health/finding.ts';
 import type { ServiceName } from './evidence.ts';
 
 /**
@@ -30,6 +30,8 @@ export interface RepairRequest {
   readonly fileEdit?: FileEditChoice | undefined;
   /** Whether to run the steps of a finding, by its key. `isFixedByDefault()` decides for the others. */
   readonly fixes?: Readonly<Record<string, boolean>> | undefined;
+  /** The plan has only the steps of the findings that `fixes` selects. The protection of a split brain still takes their place. */
+  readonly onlyFixes?: boolean | undefined;
 }
 
 export type CauseKind =
@@ -58,8 +60,18 @@ export interface RepairCause {
   readonly kind: CauseKind;
   readonly nodes: readonly string[];
   readonly title: string;
-  /** The evidence, as sentences or log lines. */
+  /** What no finding says: the evidence of a diagnosis, or the values that the steps use. */
   readonly details: readonly string[];
+  /** The details by node, where each is one observation. */
+  readonly evidence?: readonly Evidence[];
+  /** What the steps do about it, as a short imperative: `Copy the key to pve3`. */
+  readonly purpose?: string;
+  /** Only the evidence of a repair shows it, so diagnosis.ts makes a finding of it. */
+  readonly isDiagnosed?: true;
+  /** The link that it breaks. `separated`: the nodes at its ends that have no other link to each other. */
+  readonly link?: { readonly number: number; readonly separated: readonly string[] };
+  /** It follows from a choice in the request, so the review shows it. The Health panel shows all other causes. */
+  readonly isOfChoice?: true;
   /** Set when the steps do not fix this cause: what the administrator can do. */
   readonly advice: string | null;
   /** The commands for that advice, in their order. The administrator runs them as root; the app never does. */
@@ -242,6 +254,8 @@ export interface RepairPlan {
   readonly possibleSplit?: 'forced' | 'unseen';
   /** The reasons why the repair is refused. There are no steps while there are any. */
   readonly blockers: readonly string[];
+  /** The administrator can end a blocker by editing the proposed file. */
+  readonly needsEdit?: true;
   readonly warnings: readonly string[];
   /** Facts about the repair that carry no risk. */
   readonly notes: readonly string[];
@@ -258,4 +272,6 @@ export interface RepairPlan {
 }
 
 /** The part of a plan that each of its subjects contributes. */
-export type Findings = Partial<Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'notes' | 'warnings'>>;
+export type Findings = Partial<
+  Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'needsEdit' | 'notes' | 'warnings'>
+>;

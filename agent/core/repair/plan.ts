@@ -1,6 +1,7 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
 import { withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { withEffects } from '../health/finding.ts';
 import { listReporters } from '../health/cluster/identify.ts';
 import { rankPartitions } from '../health/cluster/partitions.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
@@ -38,7 +39,7 @@ import {
 import { planQDevice } from './qdevice.ts';
 import { planRestarts } from './restarts.ts';
 import { formatScript } from './script.ts';
-import { checkServices, listNeededServices } from './services.ts';
+import { checkServices, describeStarts, listNeededServices } from './services.ts';
 import { predictEvidence } from './split-brain/protected-evidence.ts';
 import { planProtection, type ProtectionPlan } from './split-brain/protection.ts';
 import { findAbsentKeptNodes, findPossibleSplit, withProtection } from './split-brain/with-protection.ts';
@@ -196,7 +197,10 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
   const absent = roster.missing.filter(({ name }) => !nodeNames(removed).includes(name));
   const installs = steps.some(({ action }) => action.kind === 'install-file');
   const isSilent = all.hosts.some(isCorosyncSilent);
-  const lacksQuorum = restarts.starting.length === 0 && restarts.anchor?.quorate === false && majority.willBeQuorate;
+  // Our agent also reports no quorum while too few nodes can store /etc/pve, which has a finding of its own.
+  const hasNoQuorum = all.assessment.allFindings.flatMap(withEffects).some(({ fault }) => fault === 'no-quorum');
+  const lacksQuorum =
+    hasNoQuorum && restarts.starting.length === 0 && restarts.anchor?.quorate === false && majority.willBeQuorate;
   const found = combine([
     { causes: [...hung, ...absentKept] },
     ...describeStrays(strays, strayNodes, members, evidence),
@@ -215,12 +219,13 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
           ],
         }
       : {},
-    { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
+    { ...key, causes: [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
     // An authkey that is newer than Corosync is only a guess at the cause of a split.
     split.isBlocking ? { ...restarts, causes: [] } : restarts,
     isSilent ? {} : split,
     choice === 'wait' && roster.missing.length > 0 ? checkNewerNodes(text, restarts.starting) : {},
-    checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),
+    { causes: describeStarts(steps, members, evidence, (member) => isExplained(member) || refused.includes(member)) },
+    checkServices(services, members, evidence),
     disarming,
     qdevice,
     majority,
@@ -262,7 +267,8 @@ const describeFallback = (source: string): string =>
 const describeMissed = (names: readonly string[]): string =>
   `${listed(names)} will not receive this change. Run the repair again whenever one of the missing nodes comes back online.`;
 
-const combine = (parts: readonly Findings[]): Required<Findings> => ({
+const combine = (parts: readonly Findings[]): Pick<RepairPlan, keyof Findings> => ({
+  ...(parts.some(({ needsEdit }) => needsEdit) && { needsEdit: true }),
   causes: parts.flatMap(({ causes = [] }) => causes),
   blockers: parts.flatMap(({ blockers = [] }) => blockers),
   warnings: parts.flatMap(({ warnings = [] }) => warnings),
@@ -288,6 +294,7 @@ function refuseFile(
     missingNodes: null,
     keepData: null,
     blockers: [`Correct the proposed corosync.conf first. ${reason}`],
+    needsEdit: true,
     warnings: [],
     notes: [],
   };

@@ -19,26 +19,28 @@ export function findHungServices({ assessment, hosts }: ClusterEvidence): Repair
     const where = nameOf(host);
     const paused = pausedUnits.map((unit) => ({
       kind: 'service-hung' as const,
+      isDiagnosed: true as const,
       nodes: [where],
       title: `${unit} is suspended on ${where}`,
       details: ['"ps" shows its process in the state T, as after the signal STOP or in a debugger.'],
       ...(unit === 'corosync' && outside.includes(where)
         ? {
-            advice:
-              'End the process, and read the nodes again. If it continued, the node would return before the data is protected.',
+            advice: 'End the process. If it continued, the node would return before the data is protected.',
             commands: [{ where, command: 'systemctl kill --signal=KILL corosync' }],
           }
         : {
-            advice: 'Let it continue, and read the nodes again.',
+            advice: 'Let it continue.',
             commands: [{ where, command: `systemctl kill --signal=CONT ${quote(unit)}` }],
           }),
     }));
     if (!isCorosyncSilent(host) || pausedUnits.includes('corosync')) return paused;
-    const advice =
-      'Read the nodes again in a moment. If it still hangs, end the process. With HA, the node may then be fenced.';
+    const advice = 'Check again in a moment. If it still hangs, end the process. With HA, the node may then be fenced.';
     const commands = [{ where, command: 'systemctl kill --signal=KILL corosync' }];
     const title = `Corosync is running on ${where}, but not responding`;
-    return [...paused, { kind: 'service-hung', nodes: [where], title, details: [], advice, commands }];
+    return [
+      ...paused,
+      { kind: 'service-hung', isDiagnosed: true, nodes: [where], title, details: [], advice, commands },
+    ];
   });
 }
 
@@ -85,6 +87,7 @@ export function checkPreconditions(
         : []),
       ...all.hosts.flatMap((host) => listUnread(host).map((gap) => `${nameOf(host)}: ${gap}`)),
     ],
+    ...(hidden.blockers?.length && { needsEdit: true }),
     warnings: [
       ...(evidence.isCaptured === true
         ? [
@@ -138,8 +141,12 @@ export function describeRefusals(members: readonly Member[]): RepairCause[] {
   const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
   const advice = 'Fix the reported error so that "corosync -t" succeeds on the node.';
   const commands = members.map(({ name }) => ({ where: name, command: 'corosync -t' }));
-  const title = 'No known cause found: Corosync refuses to start on';
-  return causeOn('unknown', members, title, details, advice).map((cause) => ({ ...cause, commands }));
+  const title = 'Corosync refuses to start on';
+  return causeOn('unknown', members, title, details, advice).map((cause) => ({
+    ...cause,
+    commands,
+    isDiagnosed: true,
+  }));
 }
 
 export const describeNoQuorum = (members: readonly Member[]): RepairCause => ({

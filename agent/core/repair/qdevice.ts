@@ -2,11 +2,10 @@
 import { model, parse } from '../conf/index.ts';
 import { hasSystemd, runsDaemon } from '../health/observation/host-state.ts';
 import { valueOf } from '../health/observation/observation.ts';
-import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, UNITS, bootOf, isInstalled, hasQDeviceVote } from './host.ts';
-import { nodeNames, causeOn, type Member } from './roster.ts';
-import type { Findings, ManualCommand } from './plan-types.ts';
+import { nodeNames, causeOn, correctionOn, diagnosed, type Member } from './roster.ts';
+import type { Findings, RepairCause } from './plan-types.ts';
 import { formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
 import type { Restarts } from './restarts.ts';
 import { stepOn, type Step } from './step.ts';
@@ -42,7 +41,7 @@ function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, ba
   const wasUsed = hasLeftovers || kind === 'proxmox';
   if (kind === 'agent' || !wasUsed || left.length === 0) return NONE;
   const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
-  const causes = causeOn('qdevice', left, 'The QDevice is only half removed on');
+  const causes = correctionOn('qdevice', left, 'Disable the QDevice client on');
   return { ...NONE, causes, steps: listRemovalSteps(affected, backupDirectory) };
 }
 
@@ -67,17 +66,16 @@ export function planQDevice(
   }
   const silent = staying.filter(({ node }) => !hasQDeviceVote(node));
   const isVoting = silent.length < staying.length;
-  const report = (some: readonly Member[], detail: string, advice?: string, commands: ManualCommand[] = []) =>
-    causeOn('qdevice', some, 'The QDevice is not voting for', [detail], advice).map((cause) => ({
-      ...cause,
-      commands,
-    }));
+  const report = (some: readonly Member[], title: string, own: Partial<RepairCause>): RepairCause[] =>
+    some.length === 0
+      ? []
+      : [{ kind: 'qdevice', isDiagnosed: true, nodes: nodeNames(some), title, details: [], advice: null, ...own }];
   if (silent.length === 0 && starting.length === 0) return { ...NONE, willVote: true };
 
   const weighted = nodelist.filter(({ votes }) => votes !== 1);
   if (!isVoting && device.algorithm === 'ffsplit' && weighted.length > 0) {
-    const detail = 'The ffsplit algorithm needs exactly one vote for each node. Otherwise, the QDevice client exits.';
-    return { ...NONE, causes: report(members, detail, 'Set quorum_votes to 1 for every node.') };
+    const fault = 'The QDevice client exits, because the ffsplit algorithm needs exactly one vote for each node';
+    return { ...NONE, causes: report(members, fault, { advice: 'Set quorum_votes to 1 for every node.' }) };
   }
   const { qnetd } = evidence;
   const startsServer = qnetd !== null && runsDaemon(qnetd.observation, 'corosync-qnetd') !== true;
@@ -86,44 +84,47 @@ export function planQDevice(
   // With fewer than half of the nodes, ffsplit withholds its vote on purpose.
   const isEntitled = device.algorithm !== 'ffsplit' || members.length * 2 >= nodelist.length;
   if (!startsServer && cutOff.length > 0) {
-    const detail = `${device.host} does not accept connections on TCP port ${device.port}.`;
+    const fault = `The QDevice server ${device.host} does not accept connections on TCP port ${device.port}`;
     const server = isBundled ? 'ringmaster-witness' : 'corosync-qnetd';
     const advice = `Start ${server} on ${device.host}, and check the firewall and the route to it.`;
     const commands = qnetd === null ? [{ where: device.host, command: `systemctl enable --now ${server}` }] : [];
-    return { ...NONE, willVote: isVoting, causes: report(cutOff, detail, advice, commands) };
+    return { ...NONE, willVote: isVoting, causes: report(cutOff, fault, { advice, commands }) };
   }
   if (isBundled) {
     if (!isEntitled) return NONE;
-    const commands = nodeNames(silent.slice(0, 1)).map((where) => ({
-      where,
-      command: `${quote(evidence.agentProgram)} pvecm qdevice status`,
-    }));
-    const causes = report(silent, `The QDevice is on ${device.host}.`, 'Its status shows why.', commands);
+    // The finding of the QDevice says the same, and has this command.
+    const causes = causeOn('qdevice', silent, 'The QDevice is not voting for', [], 'Its status shows why.');
     return { ...NONE, willVote: silent.length === 0, causes };
   }
   const { faults, steps } = planCertificates(text, members, evidence, backupDirectory);
   const faulty = [...faults].filter(([{ node }]) => node.cleared === undefined);
-  const advice = `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section in the proposed corosync.conf.`;
-  const certificates = causeOn(
-    'qdevice',
-    faulty.map(([member]) => member),
-    'The QDevice certificates are missing or do not match on',
-    faulty.map(([{ name }, fault]) => `${name}: ${fault}`),
-    steps.length > 0 ? null : advice,
+  const advice = `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section of corosync.conf.`;
+  const certificates = diagnosed(
+    causeOn(
+      'qdevice',
+      faulty.map(([member]) => member),
+      'The QDevice certificates are missing or do not match on',
+      faulty.map(([{ name }, fault]) => `${name}: ${fault}`),
+      steps.length > 0 ? null : advice,
+    ),
+    'Renew the QDevice certificates on',
   );
   if (faulty.length > 0 && steps.length === 0)
     return { ...NONE, willVote: isVoting, isBlocked: true, causes: certificates };
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
   const causes = startsServer
-    ? report(members, `corosync-qnetd is not running on ${qnetd.name}.`)
+    ? report(members, `corosync-qnetd is not running on ${qnetd.name}`, { purpose: 'Start the QDevice server' })
     : oldVotes !== device.votes
       ? report(
           members,
-          `The ffsplit algorithm needs "votes: 1" in the device section, but the current value is ${oldVotes}.`,
+          `The ffsplit algorithm needs "votes: 1" in the device section, but the current value is ${oldVotes}`,
+          { purpose: 'Give the QDevice one vote' },
         )
       : isEntitled && starting.length === 0 && faulty.length === 0
-        ? report(restarting, `The QDevice client is running, and ${device.host} accepts connections.`)
+        ? correctionOn('qdevice', restarting, 'Restart the QDevice client on', [
+            `The QDevice client is running, and ${device.host} accepts connections.`,
+          ])
         : [];
   return {
     willVote: isEntitled,

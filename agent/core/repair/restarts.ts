@@ -12,7 +12,7 @@ import { haveSameSettings, listChanges } from './conf-files.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { planHandover, type Handover } from './handover.ts';
 import { isRunning, isIn, engineOf, hasQDeviceVote, resourcesOf, isQuorate } from './host.ts';
-import { nodeNames, withoutNodes, causeOn, countVotes, type Member, type Roster } from './roster.ts';
+import { nodeNames, withoutNodes, causeOn, diagnosed, countVotes, type Member, type Roster } from './roster.ts';
 
 export interface Restarts extends Handover {
   /** The one partition that keeps running; null when Corosync starts on every node. */
@@ -129,7 +129,7 @@ export function planRestarts(situation: Situation): Restarts {
     relisted,
     isolated,
     clusterVersion: handover.clusterVersion,
-    causes,
+    causes: diagnosed(causes, 'Restart Corosync on'),
     blockers,
     confirmations,
     warnings,

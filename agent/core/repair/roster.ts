@@ -1,6 +1,7 @@
 /** The nodes of a corosync.conf with their hosts. health/cluster/identify.ts decides which host is which node. */
 import { model, parse, removeNode, type ConfNode } from '../conf/index.ts';
 import { proxmoxName, listed } from '../conf/named-node.ts';
+import { counted } from '../counted.ts';
 import { matchHosts } from '../health/cluster/identify.ts';
 import type { RepairHost } from './evidence.ts';
 import { hasMember, ownsAddress } from './host.ts';
@@ -37,6 +38,27 @@ export function causeOn(
   const nodes = nodeNames(some);
   return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice }];
 }
+
+/** A cause that the assessment cannot see. `verb`: what the steps do about it, which the names of the nodes complete. */
+export const diagnosed = (causes: readonly RepairCause[], verb?: string): RepairCause[] =>
+  causes.map((cause) => ({
+    ...cause,
+    isDiagnosed: true,
+    ...(verb && { purpose: describePurpose(verb, cause.nodes) }),
+  }));
+
+/** It must fit on a button. */
+export const describePurpose = (verb: string, nodes: readonly string[]): string =>
+  `${verb} ${nodes.length > 2 ? counted(nodes.length, 'node') : listed(nodes)}`;
+
+/** The nodes that get one kind of correction, if there are any. What is wrong with them is left to the findings: cause-wording.ts. */
+export const correctionOn = (
+  kind: CauseKind,
+  some: readonly { readonly name: string }[],
+  verb: string,
+  details: readonly string[] = [],
+): RepairCause[] =>
+  causeOn(kind, some, verb, details).map((cause) => ({ ...cause, purpose: describePurpose(verb, cause.nodes) }));
 
 /** All votes of the file, with those of the QDevice. */
 export function countVotes(text: string): number {

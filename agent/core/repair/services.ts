@@ -1,11 +1,12 @@
-/** Finds the services that a node needs and that are stopped, masked or not enabled. */
+/** Lists the services that a node needs, and checks that the steps can start them. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { hasSystemd, usesPacemaker } from '../health/observation/host-state.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
-import { holdOf, isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
-import { nodeNames, causeOn, type Member } from './roster.ts';
-import type { Findings } from './plan-types.ts';
+import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
+import { nodeNames, correctionOn, type Member } from './roster.ts';
+import type { CauseKind, Findings, RepairCause } from './plan-types.ts';
+import type { Step } from './step.ts';
 
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
   if (service === 'corosync') return dialect === 'bundled' ? 'the cluster engine' : 'Corosync';
@@ -53,41 +54,50 @@ const describeMountPoint = ({ name, node }: Member): string =>
 const areServicesUnknown = ({ node: { agent, observation } }: Member): boolean =>
   agent === null && (observation.processes.state === 'unreadable' || observation.units.state === 'unreadable');
 
-/** `isExplained`: another cause says why the node's Corosync is not running. */
+/** Sums up the steps that unmask a service, or start one that was not running. `isExplained`: another cause keeps the node's Corosync down. */
+export function describeStarts(
+  steps: readonly Step[],
+  members: readonly Member[],
+  evidence: ClusterEvidence,
+  isExplained: (member: Member) => boolean,
+): RepairCause[] {
+  const listServices = (kind: 'start' | 'stop' | 'unmask', { node }: Member): ServiceName[] =>
+    steps.flatMap(({ action, hostId }) => (hostId === node.id && action.kind === kind ? action.service : []));
+  const listMasked = (member: Member): ServiceName[] => listServices('unmask', member);
+  const listStopped = (member: Member): ServiceName[] =>
+    listServices('start', member).filter((service) => {
+      const { node } = member;
+      if (areServicesUnknown(member) || node.cleared) return false;
+      if ([...listServices('stop', member), ...listMasked(member)].includes(service)) return false;
+      // The other services only wait for Corosync.
+      return service === 'corosync' ? !isExplained(member) : service === 'pmxcfs' || isRunning(node, 'corosync');
+    });
+  const correct = (kind: CauseKind, verb: string, list: (member: Member) => ServiceName[]): RepairCause[] => {
+    const [only, ...more] = new Set(members.flatMap(list));
+    const subject = only === undefined || more.length > 0 ? 'the cluster services' : describeService(only, evidence);
+    const affected = members.filter((member) => list(member).length > 0);
+    return correctionOn(kind, affected, `${verb} ${subject} on`);
+  };
+  const stopped = correct('service-stopped', 'Start', (member) =>
+    listStopped(member).filter((name) => name !== 'qdevice'),
+  );
+  const details = members.filter(hasFilesInMountPoint).map(describeMountPoint);
+  return [
+    ...correct('service-masked', 'Unmask', listMasked),
+    ...stopped.map((cause) => ({ ...cause, details })),
+    ...correct('qdevice', 'Start', (member) => listStopped(member).filter((name) => name === 'qdevice')),
+  ];
+}
+
 export function checkServices(
   needed: readonly ServiceName[],
   members: readonly Member[],
   evidence: ClusterEvidence,
-  isExplained: (member: Member) => boolean,
 ): Findings {
   // On our agent, the evidence has Pacemaker only for the nodes that use it.
   const isUnused = (node: Member['node'], service: ServiceName): boolean =>
     evidence.kind === 'agent' && service === 'pacemaker' && !isInstalled(node, service);
   const known = members.filter((member) => !areServicesUnknown(member));
-  const masked = members.filter(({ node }) => needed.some((service) => bootOf(node, service) === 'masked'));
-  const isStopped = (member: Member, service: ServiceName): boolean => {
-    const { node } = member;
-    if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return true;
-    if (isRunning(node, service) || bootOf(node, service) === 'masked' || isUnused(node, service) || node.cleared)
-      return false;
-    if (service === 'corosync') return !isExplained(member) && holdOf(node) === null;
-    return service === 'pmxcfs' || isRunning(node, 'corosync');
-  };
-  const { qdevice = [], others = [] } = Object.groupBy(needed, (service) =>
-    service === 'qdevice' ? service : 'others',
-  );
-  const lacking = (services: readonly ServiceName[]): Member[] =>
-    known.filter((member) => services.some((service) => isStopped(member, service)));
-  const causes = [
-    ...causeOn('service-masked', masked, 'A cluster service is masked on'),
-    ...causeOn(
-      'service-stopped',
-      lacking(others),
-      'A cluster service is not running on',
-      members.filter(hasFilesInMountPoint).map(describeMountPoint),
-    ),
-    ...causeOn('qdevice', lacking(qdevice), 'The QDevice client is not running on'),
-  ];
   const blockers = known.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
       !isInstalled(node, service) && !isUnused(node, service)
@@ -116,5 +126,5 @@ export function checkServices(
     disabled.length === 0
       ? []
       : [`The cluster does not start at boot on ${listed(nodeNames(disabled))}. The repair does not change that.`];
-  return { causes, blockers, notes };
+  return { blockers, notes };
 }

@@ -4,13 +4,13 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
-import { describeStray, roleOf, type StrayRole } from '../health/cluster/identify.ts';
+import { roleOf, type StrayRole } from '../health/cluster/identify.ts';
 import { absent } from '../health/observation/observation.ts';
 import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
 import { isRunning, sharedConfOf, diskConfOf, isQuorate, guestsOf, resourcesOf, bootOf, isInstalled } from './host.ts';
-import { listNodes, rosterOf, nodeNames, type Member } from './roster.ts';
+import { correctionOn, listNodes, rosterOf, nodeNames, type Member } from './roster.ts';
 import { abbreviate } from './merge-copies.ts';
 import { listLosses } from './merge.ts';
 import type { Findings, RepairCause, StrayChoice } from './plan-types.ts';
@@ -99,20 +99,17 @@ function describeCause(
   isHandled: boolean,
   members: readonly Member[],
   evidence: ClusterEvidence,
-): RepairCause {
-  const { name, role } = stray;
+): RepairCause[] {
+  const { name } = stray;
   const copied = evidence.kind === 'proxmox' ? listCopiedResources(stray, findReference(members)) : [];
-  const cause = {
-    kind: 'not-a-member',
-    nodes: [name],
-    title: `${name} is listed as a node, but ${describeStray(role, stray.node)}`,
-    details:
-      copied.length === 0
-        ? []
-        : [`It still has a copy of the HA configuration, and can start ${listed(copied)} a second time.`],
-  } as const;
+  const details =
+    copied.length === 0
+      ? []
+      : [`${name} still has a copy of the HA configuration, and can start ${listed(copied)} a second time.`];
   const advice = `Choose to remove ${name} from this cluster, or take it out of its other cluster first.`;
-  return { ...cause, advice: isHandled ? null : advice };
+  return correctionOn('not-a-member', [stray], 'Bring back or remove', details).map((cause) =>
+    isHandled ? cause : { ...cause, advice, isOfChoice: true },
+  );
 }
 
 function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: ClusterEvidence): Findings {
@@ -148,7 +145,7 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
           ]
         : []),
       ...(kind === 'proxmox' && node.observation.guests.state === 'unreadable'
-        ? [`The guests that run on ${name} could not be read. Read the nodes again.`]
+        ? [`The guests that run on ${name} could not be read. Check again.`]
         : []),
     ],
     notes:
@@ -178,6 +175,7 @@ function checkRemoval(stray: Stray, reference: Member | undefined, { kind }: Clu
         : [
             {
               kind: 'finding',
+              isOfChoice: true,
               nodes: [name],
               title: `${listed(twice)} of the cluster ${isOrAre(twice)} running on ${name}`,
               details: [],
@@ -198,7 +196,7 @@ export function describeStrays(
   return strays.flatMap((stray) => {
     const check = choice === 'remove' ? checkRemoval : checkRejoin;
     return [
-      { causes: [describeCause(stray, choice === 'remove' || !stray.isForeign, members, evidence)] },
+      { causes: describeCause(stray, choice === 'remove' || !stray.isForeign, members, evidence) },
       choice === 'remove' || canRejoin(stray, evidence) ? check(stray, reference, evidence) : {},
     ];
   });

@@ -7,6 +7,7 @@ import { describeChanges, fixErrors, haveSameSettings, isValid } from './conf-fi
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isIn, diskConfOf, sharedConfOf, nameOf } from './host.ts';
 import type { FileEditChoice, Findings } from './plan-types.ts';
+import { correctionOn } from './roster.ts';
 
 export interface UnloadedEdit {
   readonly text: string;
@@ -62,13 +63,14 @@ export function describeEdits(
     (edit, index) => !(index === 0 && choice === 'complete') && !haveSameSettings(edit.text, installed),
   );
   return {
-    causes: edits.map((edit) => ({
-      kind: 'unloaded-edit',
-      nodes: edit.names,
-      title: `corosync.conf on ${listed(edit.names)} has an edit that the cluster has not loaded`,
-      details: changesOf(edit),
-      advice: null,
-    })),
+    causes: edits.flatMap((edit) =>
+      correctionOn(
+        'unloaded-edit',
+        edit.names.map((name) => ({ name })),
+        'Undo or complete the edit on',
+        changesOf(edit),
+      ),
+    ),
     confirmations: discarded.map(({ names }) => ({
       id: `undo-edit:${names.join()}`,
       text: `Discard the edit of corosync.conf on ${listed(names)}. It remains in the backup.`,

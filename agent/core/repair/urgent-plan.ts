@@ -11,7 +11,8 @@ import { diskConfOf } from './host.ts';
 import type { RepairPlan, RepairRequest } from './plan-types.ts';
 import { rosterOf } from './roster.ts';
 
-const ONLY_URGENT = 'To save time, this plan has only the urgent steps. Run Repair again for any fault that remains.';
+const ONLY_URGENT =
+  'To save time, this plan has only the urgent steps. The Health panel then shows any fault that remains.';
 
 /** Null when no such fix can run, or the request leaves them all out. `evidence` has only the observations of its hosts. */
 export function planUrgentFixes(
@@ -21,7 +22,7 @@ export function planUrgentFixes(
   backupDirectory: string,
 ): RepairPlan | null {
   const findings = evidence.assessment.allFindings.filter(
-    (found) => found.remedy?.averts !== undefined && request.fixes?.[findingKey(found)] !== false,
+    (found) => found.remedy?.averts !== undefined && (request.fixes?.[findingKey(found)] ?? request.onlyFixes !== true),
   );
   if (findings.length === 0) return null;
   const text = diskConfOf(evidence.assessment.primary) ?? '';

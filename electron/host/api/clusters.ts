@@ -13,6 +13,7 @@ import type { PortStatus } from '../../../agent/core/health/cluster/port-state.t
 import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
+import type { DiagnosisState } from './repair.ts';
 import type { AdoptedCluster } from './hosts.ts';
 import type { RollingView } from './rolling.ts';
 import type { OffMark } from './off-nodes.ts';
@@ -152,6 +153,8 @@ export interface ClusterState {
   /** The verdict on the facts, the findings and the last check-up. */
   readonly health: ClusterHealth;
   readonly checkup: CheckupState;
+  /** Missing while the cluster has no fault that a diagnosis could explain or repair. */
+  readonly diagnosis?: DiagnosisState;
   readonly facts: ReportedFacts;
   /** The findings of the rules for clusters, the worst first. */
   readonly findings: readonly Finding[];

@@ -1,9 +1,18 @@
 /** Types for the repair of a broken cluster. */
 import type { FixTarget } from '../../../agent/core/health/finding.ts';
 import type { FixOutcome } from '../../../agent/core/health/fix-outcome.ts';
+import type { Diagnosis } from '../../../agent/core/repair/diagnosis.ts';
 import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 
 export type * from '../../../agent/core/repair/plan-types.ts';
+
+/** The diagnosis of a cluster that has a fault. It has only the parts that still apply. */
+export interface DiagnosisState extends Diagnosis {
+  /** A diagnosis of the present faults runs, or is about to. */
+  readonly isPending: boolean;
+  /** Why the latest one failed; null when it did not. */
+  readonly error: string | null;
+}
 
 export interface ReviewedRepair extends RepairPlan {
   /** Identifies these steps and confirmations. */

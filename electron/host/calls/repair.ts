@@ -15,6 +15,7 @@ const request = z.object({
   strayNodes: z.enum(['rejoin', 'remove']).optional(),
   fileEdit: z.enum(['undo', 'complete']).optional(),
   fixes: z.record(z.string().max(100_000), z.boolean()).optional(),
+  onlyFixes: z.boolean().optional(),
 });
 
 const names = z.array(z.string().max(1000)).max(10_000);

@@ -7,10 +7,12 @@ import type { BackendApi, Capabilities, CaptureFile, CaptureView, ClusterView, P
 import type { PartialView } from '../api/captures.ts';
 import { capabilitiesOf } from '../drivers/capabilities.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import { diagnoseCluster } from '../drivers/repair/run-repair.ts';
 import { CapturedHost, NOT_IN_CAPTURE } from '../fleet/captured-host.ts';
 import { checkCluster } from '../fleet/check-cluster.ts';
 import { Checkups } from '../fleet/checkups.ts';
 import { withCheckup } from '../fleet/cluster-view.ts';
+import { Diagnoses } from '../fleet/diagnoses.ts';
 import { Fleet } from '../fleet/fleet.ts';
 import { describeEdits } from '../read-host/capture-checks.ts';
 import { UNNAMED_CLUSTER } from '../../../agent/core/read-host/partial/observe-excerpts.ts';
@@ -38,6 +40,8 @@ interface Capture extends CaptureContents {
   readonly id: string;
   readonly fleet: Fleet;
   readonly checkups: Checkups;
+  /** Null where the capture lacks the evidence. */
+  readonly diagnoses: Diagnoses | null;
 }
 
 const describeLimit = ({ nodes, partial }: CaptureContents): string | null =>
@@ -110,6 +114,7 @@ export class OpenCaptures {
     }
     // A failed health check is shown with the cluster.
     await Promise.allSettled(clusters.map(({ id }) => capture.checkups.run(id)));
+    for (const { id } of clusters) await capture.diagnoses?.run(id);
     this.close(capture.id);
     this.#open.set(capture.id, capture);
     this.#changed();
@@ -130,11 +135,15 @@ export class OpenCaptures {
   }
 
   views(): CaptureView[] {
-    return [...this.#open.values()].map(({ checkups, fleet, id, nodes, partial }) => {
+    return [...this.#open.values()].map(({ checkups, diagnoses, fleet, id, nodes, partial }) => {
       const times = nodes.flatMap(({ failure, startMs }) => (failure === null ? startMs : []));
       const clusters = fleet.clusters().map((cluster): ClusterView => {
         const adopted = cluster.adopted && { ...cluster.adopted, readOnly: READ_ONLY, offers: [] };
-        const { trial: _trial, ...checked } = withCheckup(cluster, checkups.stateOf(cluster));
+        const { trial: _trial, ...checked } = withCheckup(
+          cluster,
+          checkups.stateOf(cluster),
+          diagnoses?.stateOf(cluster),
+        );
         // A countdown that ran during the capture cannot be followed or confirmed.
         return { ...checked, adopted, firewallChange: null };
       });
@@ -194,22 +203,32 @@ export class OpenCaptures {
           ),
       },
     );
-    const checkups = new Checkups({
+    const watched = {
       clusters: () => fleet.clusters(),
-      examine: (clusterId) => checkCluster(fleet, clusterId),
       changed: this.#changed,
       operations: () => [],
       isShown: () => false,
+    };
+    const checkups = new Checkups({
+      ...watched,
+      examine: (clusterId) => checkCluster(fleet, clusterId),
       haState: async () => null,
       keep: async () => undefined,
     });
-    return { ...contents, id, fleet, checkups };
+    const hasEvidence = fleet.clusters().every(({ capabilities }) => !capabilities.procedures.repair.unavailable);
+    const diagnoses = new Diagnoses({
+      ...watched,
+      news: (cluster) => checkups.stateOf(cluster).last?.news ?? [],
+      diagnose: (clusterId) => diagnoseCluster({ checkups, fleet }, clusterId),
+    });
+    return { ...contents, id, fleet, checkups, diagnoses: hasEvidence ? diagnoses : null };
   }
 }
 
 const withoutTexts = ({ texts: _texts, ...view }: NonNullable<Capture['partial']>): PartialView => view;
 
-function release({ checkups, fleet }: Capture): void {
+function release({ checkups, diagnoses, fleet }: Capture): void {
+  diagnoses?.close();
   checkups.close();
   fleet.close();
 }

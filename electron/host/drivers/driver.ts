@@ -16,6 +16,7 @@ import type {
 } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Checkups } from '../fleet/checkups.ts';
+import type { Diagnoses } from '../fleet/diagnoses.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { MovingHosts } from '../fleet/moving-hosts.ts';
 import type { Operations } from '../operations.ts';
@@ -30,6 +31,7 @@ export interface DriverContext {
   readonly operations: Operations;
   readonly applyChecks: ApplyChecks;
   readonly checkups: Checkups;
+  readonly diagnoses: Diagnoses;
   /** The applies on clusters whose nodes keep no record of them. */
   readonly history: AdoptedHistory;
   readonly bundleDirectory: string;

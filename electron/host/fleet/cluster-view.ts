@@ -19,7 +19,7 @@ import { valueOf, hostnameOf } from '../../../agent/core/health/observation/obse
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
-import type { CheckupState, ClusterMember, ClusterState, ConnectionState } from '../api.ts';
+import type { CheckupState, ClusterMember, ClusterState, ConnectionState, DiagnosisState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
 import { resetOf } from './health.ts';
 import {
@@ -56,8 +56,12 @@ export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardM
 
 type Member = ReportedHost & Reporter;
 
-/** The same cluster with its check-up, and with the verdict that follows from both. */
-export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
+/** The same cluster with its check-up and its diagnosis, and with the verdict that follows from all three. */
+export function withCheckup<State extends ClusterState>(
+  cluster: State,
+  checkup: CheckupState,
+  diagnosis?: DiagnosisState,
+): State {
   // The nodes or the QDevice may have changed since an old health check.
   const isOutdated = (found: Finding): boolean => checkup.isOld && isCausedBy(found, 'membership');
   const { contest } = cluster.facts;
@@ -65,10 +69,11 @@ export function withCheckup<State extends ClusterState>(cluster: State, checkup:
   const stored = (checkup.last?.news ?? []).flatMap((found) =>
     found.isDeferred === true && contest === undefined ? [] : deferAdvice(found, contest),
   );
-  const news = stored.filter((found) => !isOutdated(found));
+  const news = [...stored.filter((found) => !isOutdated(found)), ...(diagnosis?.causes ?? [])];
   const ofNodes = cluster.health.causes.filter(({ isFromNode }) => isFromNode);
   return {
     ...cluster,
+    ...(diagnosis && { diagnosis }),
     checkup: { ...checkup, last: checkup.last && { ...checkup.last, news: stored } },
     health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...ofNodes, ...news]),
   };

@@ -3,6 +3,8 @@ import type { Locator, Page } from 'playwright-core';
 import type { ProcedureId, Snapshot } from '../../../electron/host/api.ts';
 import type { Screen } from '../../../renderer/routing/address.ts';
 import { snapshotOfType, type RealType } from '../invented-types.ts';
+import { withRepairOffer } from '../invented-checkup.ts';
+import { repairButtonOfAlarm } from '../repair/repair-button.ts';
 
 type Find = (page: Page) => Locator;
 
@@ -98,8 +100,8 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
   addressChange: action(inNodeMenu(/^Change address/), dialog(/^Change the address of pve3/)),
   repair: {
-    state: (type) => snapshotOfType(type, { off: [2, 3] }),
-    entry: async (page) => page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }),
+    state: (type) => withRepairOffer(snapshotOfType(type, { off: [2, 3] }), 'Continue without pve2 and pve3…'),
+    entry: async (page) => repairButtonOfAlarm(page),
     reached: dialog(/^Repair prod/),
   },
   engine: { entry: inNodeMenu(/^Restart cluster engine/), reached: dialog(/^Restart the cluster engine on pve3/) },

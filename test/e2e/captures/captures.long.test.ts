@@ -9,6 +9,7 @@ import { CUT_OFF, MAJORITY, PCS_STATUS, PVEREPORT, withPrompt } from '../../unit
 import { openPage, type OpenPage } from '../app.ts';
 import { replaceDraft } from '../configuration/replace-draft.ts';
 import { DemoApp } from '../serve-demo.ts';
+import { repairButtonIn } from '../repair/repair-button.ts';
 
 let served: DemoApp;
 let view: OpenPage;
@@ -111,7 +112,7 @@ test('the broken sample shows the commands of its repair', async () => {
   await page.getByTestId('capture-bar').waitFor();
   await page.getByTestId('findings').waitFor();
   await view.screenshot('captures/pacemaker');
-  await page.getByRole('button', { name: 'Repair…' }).first().click();
+  await repairButtonIn(page).first().click();
   await page.getByTestId('repair-warnings').getByText('based on a capture').waitFor();
   await view.screenshot('captures/repair');
   assert.equal(await page.getByTestId('repair-copy').isEnabled(), true);
@@ -132,7 +133,7 @@ test('the same sample with replaced addresses says so, and has no repair', async
   await page.getByTestId('capture-bar').getByText('was edited').waitFor();
   await page.getByTestId('findings').waitFor();
   await view.screenshot('captures/edited');
-  assert.equal(await page.getByRole('button', { name: 'Repair…' }).count(), 0);
+  assert.equal(await repairButtonIn(page).count(), 0);
   await page.getByTestId('close-capture').click();
 });
 
@@ -181,7 +182,7 @@ test('pasted status output opens as a partial capture, which further text comple
   await page.getByTestId('node-hp2').click();
   await bar.getByText('without corosync.conf').waitFor({ state: 'detached' });
   await inBothThemes('partial-split');
-  assert.equal(await page.getByRole('button', { name: 'Repair…' }).count(), 0);
+  assert.equal(await repairButtonIn(page).count(), 0);
   await page.getByRole('link', { name: 'Configuration' }).click();
   await page.locator('.view-line').getByText('nodelist').first().waitFor();
   await inBothThemes('partial-editor');

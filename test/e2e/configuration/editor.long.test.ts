@@ -339,8 +339,7 @@ describe('the editor of corosync.conf', () => {
       await page.getByRole('button', { name: `Remove ${name}` }).click();
     }
     assert.ok(await page.getByTestId('apply').isDisabled());
-    await page.getByTestId('conf-repair').click();
-    await page.getByTestId('repair-take-draft').click();
+    await page.getByTestId('conf-repair').getByText('Install the edit…').click();
     await page.getByTestId('repair-own-file').waitFor();
     await view.screenshot('e6-repair-with-edit');
     await confirmRepairWithout(['demo2', 'demo3']);

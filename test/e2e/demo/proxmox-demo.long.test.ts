@@ -6,6 +6,7 @@ import { until } from '../../../agent/os/wait.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
+import { repairButtonOfAlarm } from '../repair/repair-button.ts';
 
 let demo: DemoApp;
 let view: OpenPage;
@@ -180,10 +181,10 @@ async function loseNode(): Promise<void> {
 async function repairAuthkey(): Promise<void> {
   await findNext('Repair the cluster').waitFor();
   await chooseInLab('wrong-key');
-  await alarm().getByRole('button', { name: 'Repair…' }).waitFor();
+  await repairButtonOfAlarm(page).waitFor();
   await showInBothThemes('6-wrong-key');
-  await alarm().getByRole('button', { name: 'Repair…' }).click();
-  await page.getByTestId('cause-authkey').waitFor();
+  await repairButtonOfAlarm(page).click();
+  await page.getByTestId('repair-steps').getByText('Copy the authkey from').waitFor();
   for (const box of await page.getByTestId('repair-confirmation').all()) await box.check();
   await showInBothThemes('6-repair');
   await page.getByTestId('repair-confirm').click();

@@ -11,6 +11,9 @@ import { inventedSnapshot } from '../invented-clusters.ts';
 import { inventedGuest, inventedGuests } from '../invented-guests.ts';
 import { inventedHaCalls } from '../invented-ha.ts';
 import { serveInvented } from '../serve-invented.ts';
+import { withRepairOffer } from '../invented-checkup.ts';
+
+const REPAIR = 'Repair the cluster: copy the key to pve3';
 
 /** For each file that has a dialog: a query, and the title of the dialog that Enter then opens. */
 const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> = {
@@ -118,8 +121,8 @@ const FIRST: Readonly<Record<string, string>> = {
   web1: 'web1',
   pve2: 'pve2',
   'token timeout': 'Token timeout',
-  'break glass': 'Repair the cluster…',
-  'bring back': 'Repair the cluster…',
+  'break glass': REPAIR,
+  'bring back': REPAIR,
   'what people did': 'Activity',
   'links over time': 'Link history',
   colour: 'Color and read-only mode…',
@@ -129,7 +132,8 @@ const FIRST: Readonly<Record<string, string>> = {
 };
 
 const FILES = { 'storage.cfg': '', 'ringmaster/tasks/0a1b.json': '{}', 'notes/own.json': '{}' };
-const healthy = inventedSnapshot([{ name: 'prod', nodes: 3 }]);
+/** The palette has the repair only while a diagnosis offers one. */
+const healthy = withRepairOffer(inventedSnapshot([{ name: 'prod', nodes: 3 }]), 'Copy the key to pve3', () => true);
 const withStranger: Snapshot = {
   ...healthy,
   clusters: healthy.clusters.map((cluster) => ({
@@ -208,7 +212,7 @@ test('the field’s words find their entry first, and the agents’ own files ar
   const found: Record<string, string | undefined> = {};
   for (const query of Object.keys(FIRST)) found[query] = (await search(query))[0];
   assert.deepEqual(found, FIRST);
-  assert.ok((await search('expected votes')).includes('Repair the cluster…'));
+  assert.ok((await search('expected votes')).includes(REPAIR));
   for (const [query, colorScheme] of [
     ['maintenance', 'light'],
     ['remove', 'dark'],

@@ -4,6 +4,7 @@ import type { Page } from 'playwright-core';
 import { linksOf, newConf } from '../../../agent/core/conf/index.ts';
 import type { DemoApp } from '../serve-demo.ts';
 import { waitUntilIdle } from './demo-page.ts';
+import { repairButtonOfAlarm } from '../repair/repair-button.ts';
 
 interface Scene {
   readonly page: Page;
@@ -139,7 +140,7 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
   async 'lost-quorum'({ capture, demo, page }) {
     for (const name of ['demo2', 'demo3', 'spare1']) await demo.api.labKill(name);
     await demo.waitFor('lost quorum', () => !demo.cluster().quorum.quorate);
-    await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).click();
+    await repairButtonOfAlarm(page).click();
     await page.getByTestId('missing-temporary').click();
     await page.getByTestId('repair-confirmation').first().waitFor();
     await page.locator('.views[aria-busy="false"]').waitFor();

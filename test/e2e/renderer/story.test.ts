@@ -252,9 +252,9 @@ describe('the main job', () => {
 
   test('without quorum a repair lowers the votes, and only with a confirmation for each lost node', async () => {
     await goTo('Configuration');
-    await page.getByTestId('conf-repair').click(seconds(20));
+    await page.getByTestId('conf-repair').click(seconds(60));
     const dialog = page.getByTestId('repair-dialog');
-    await dialog.getByTestId('cause-no-majority').waitFor(seconds(60));
+    await dialog.getByTestId('missing-temporary').waitFor(seconds(60));
     assert.ok(await page.getByTestId('repair-confirm').isDisabled());
     await page.getByTestId('missing-temporary').click();
     await dialog.locator('.views[aria-busy="false"]').waitFor(seconds(60));

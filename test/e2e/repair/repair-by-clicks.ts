@@ -3,12 +3,16 @@ import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
 import type { CauseKind, RepairRequest } from '../../../electron/host/api.ts';
 import type { OpenPage } from '../app.ts';
+import { repairButtonOfAlarm } from './repair-button.ts';
 
 const MAX_CLICKS = 5;
 const PLAN = { timeout: 90_000 };
 const REPAIR = { timeout: 400_000 };
 
-/** Makes the choices of `request` in the dialog, and resolves when the repair is done. `startedMs` is the time of the first click. */
+/**
+ * Makes the choices of `request` in the dialog, and resolves when the repair is done. `causes` names the screenshot. `startedMs` is the
+ * time of the first click.
+ */
 export async function repairByClicks(
   { page, screenshot }: OpenPage,
   causes: readonly CauseKind[],
@@ -28,11 +32,9 @@ export async function repairByClicks(
     await planned.waitFor(PLAN);
   };
   const name = `repair-${[...causes, missingNodes ?? []].flat().join('-')}`;
-  await click(page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }));
+  await click(repairButtonOfAlarm(page));
   const startedMs = Date.now();
   await planned.waitFor(PLAN);
-  for (const kind of causes)
-    assert.ok((await dialog.getByTestId(`cause-${kind}`).count()) > 0, `no cause ${kind}: ${await dialog.innerText()}`);
   if (text !== undefined) {
     await click(dialog.getByTestId('repair-file-tab'));
     await click(dialog.locator('.view-line').first());

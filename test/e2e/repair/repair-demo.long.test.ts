@@ -6,6 +6,7 @@ import { openPage } from '../app.ts';
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
 import { repairByClicks } from './repair-by-clicks.ts';
+import { repairButtonIn, repairButtonOfAlarm } from './repair-button.ts';
 
 test('a node of the demo gets a wrong authkey, and is repaired from the alarm', async (context) => {
   const demo = await DemoApp.start();
@@ -17,6 +18,7 @@ test('a node of the demo gets a wrong authkey, and is repaired from the alarm', 
   await inAllLooks(view, 'repair-lab-menu');
   await page.getByRole('menuitem', { name: 'Give demo3 a wrong authkey' }).click();
   await page.locator('[data-testid="node-demo3"][data-state="absent"]').waitFor();
+  await repairButtonOfAlarm(page).getByText('Copy the key to demo3').waitFor();
   await inAllLooks(view, 'repair-demo-alarm');
   await repairByClicks(view, ['authkey']);
   await page.locator('[data-testid="node-demo3"][data-state="member"]').waitFor();
@@ -38,8 +40,8 @@ test('after Repair has forced quorum, the page asks to protect the data before t
   await repairByClicks(view, ['no-majority'], { missingNodes: 'temporary' });
   const absence = page.getByTestId('finding-node-absent');
   await absence.getByText('Do not start or reconnect demo1 and demo2 yet.').waitFor();
-  await absence.getByRole('button', { name: 'Repair…' }).waitFor();
-  await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).waitFor();
+  await repairButtonIn(absence).getByText('Choose the side to keep…').waitFor();
+  await repairButtonOfAlarm(page).waitFor();
   assertProtectsFirst(demo.cluster());
   assert.doesNotMatch(JSON.stringify(demo.app.snapshot().operations), /Bring demo\d back/);
   await inAllLooks(view, 'forced-quorum');
@@ -69,7 +71,7 @@ test('a split brain of the demo: the forced node is kept, and the others are hel
   const view = await openPage(await demo.address());
   context.after(() => view.close());
   const { page } = view;
-  await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).click();
+  await repairButtonOfAlarm(page).click();
   await page.getByTestId('keep-demo2').waitFor();
   const cards = (await page.getByTestId('repair-side').allInnerTexts()).map((text) => text.replace(/\s+/g, ' '));
   assert.match(

@@ -20,8 +20,11 @@ import { inventedSnapshot } from '../invented-clusters.ts';
 import { snapshotOfType } from '../invented-types.ts';
 import { inAllLooks } from '../looks.ts';
 import { serveInvented } from '../serve-invented.ts';
+import { withRepairOffer } from '../invented-checkup.ts';
+import { repairButtonIn, repairButtonOfAlarm } from './repair-button.ts';
 
-const noQuorum = snapshotOfType('proxmox', { off: [2, 3] });
+const CONTINUE = 'Continue without pve2 and pve3…';
+const noQuorum = withRepairOffer(snapshotOfType('proxmox', { off: [2, 3] }), CONTINUE);
 const started: [RepairRequest, RepairApproval][] = [];
 let simulated = new SimulatedCluster('proxmox', 3);
 let respondingNodes: number[] = [];
@@ -46,7 +49,7 @@ after(async () => {
 });
 
 const at = (id: string): Locator => view.page.getByTestId(id);
-const onAlarm = (): Locator => at('cluster-trouble').getByRole('button', { name: 'Repair…' });
+const onAlarm = (): Locator => repairButtonOfAlarm(view.page);
 const planned = (): Promise<void> => at('repair-dialog').locator('.views[aria-busy="false"]').waitFor();
 const withCluster = (snapshot: Snapshot, change: (cluster: ClusterView) => Partial<ClusterView>): Snapshot => ({
   ...snapshot,
@@ -60,14 +63,14 @@ async function load(snapshot: Snapshot, screen = 'topology'): Promise<void> {
   await at('open-palette').waitFor();
 }
 
-test('two causes are shown with their steps and the state of each node, and the steps can be copied', async () => {
+test('the review has the steps for two causes and the state of each node, and the steps can be copied', async () => {
   FAULTS['typo while running'](simulated);
   FAULTS['other key'](simulated, simulated.node(2));
-  await load(snapshotOfType('proxmox', { apart: [3] }));
+  await load(withRepairOffer(snapshotOfType('proxmox', { apart: [3] }), 'Copy the key to pve3 (+1 fix)', () => true));
   await inAllLooks(view, 'repair-alarm');
   await onAlarm().click();
-  await at('cause-authkey').waitFor();
-  await at('cause-invalid-file').first().waitFor();
+  await at('repair-steps').getByText('Replace /etc/corosync/corosync.conf').first().waitFor();
+  assert.doesNotMatch(await at('repair-dialog').innerText(), /different cluster key/, 'the Health panel has the cause');
   await inAllLooks(view, 'repair-causes');
   assert.deepEqual(await accessibilityProblems(view.page), []);
   await view.page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
@@ -209,6 +212,14 @@ const wrongMtu = reportFault(
     },
   },
 );
+const stoppedPcsd = reportFault(
+  { ...FAILED, id: 'pcsd-unauthenticated', check: 'management' },
+  {
+    message: 'pcsd does not respond on pve2.',
+    nodes: ['pve2'],
+    remedy: { text: '', steps: [{ node: 'pve2', title: 'Restart pcsd', command: 'systemctl restart pcsd' }] },
+  },
+);
 const withFindings = (...findings: Finding[]): Snapshot =>
   withCluster(snapshotOfType('proxmox', {}), () => ({ findings }));
 
@@ -224,7 +235,7 @@ test('"Check again" under printed commands says that the check still fails, or t
   await at('health-quorum').getByText(wrongMtu.message).click();
   const shown = at('finding-mtu');
   assert.match(await shown.innerText(), /pve3 # ip link set eth1 mtu 1500[^]*does not last across a reboot/);
-  assert.equal(await shown.getByRole('button', { name: 'Repair…' }).count(), 0);
+  assert.equal(await repairButtonIn(shown).count(), 0);
   await shown.getByRole('button', { name: 'Check again' }).click();
   assert.match(await at('check-result').innerText(), /^The check still fails\.\s+pve3: eth1: mtu 1400$/);
   await inAllLooks(view, 'fix-still-fails');
@@ -248,30 +259,32 @@ test('a finding opens its entry in the manual', async () => {
   await at('help').getByRole('button', { name: 'Close help' }).click();
 });
 
-test('Repair has the steps of a finding, prints manual ones, and never calls a node in order that it has not read', async () => {
+test('the button of a finding opens only its own steps, and says so if they are no longer needed', async () => {
   const { planRepair } = served.api;
   const healthy = new SimulatedCluster('proxmox', 3);
   const partial = healthy.evidence(undefined, (hosts) => hosts.slice(0, 2));
   const logins = new Map(partial.hosts.map((host, index) => [`pve${index + 1}`, host]));
-  let findings = [failedGuest, wrongMtu];
+  let findings = [failedGuest, wrongMtu, stoppedPcsd];
   served.api.planRepair = async (_, request) => ({
     ...withFixes(healthy.plan({}, partial), { findings, news: [], logins }, request, partial),
     id: '20260101-120000-0123456789abcdef',
   });
   await load(withFindings(failedGuest));
-  await at('finding-guest-failed').getByRole('button', { name: 'Repair…' }).click();
+  await repairButtonIn(at('finding-guest-failed')).getByText('Disable vm:101 (+1 step)').click();
   await at('repair-steps').getByText('Disable vm:101').waitFor();
-  await at('cause-finding').getByText('ip link set eth1 mtu 1500').waitFor();
+  assert.doesNotMatch(await at('repair-dialog').innerText(), /eth1|Restart pcsd/);
   await inAllLooks(view, 'repair-commands');
   assert.deepEqual(await accessibilityProblems(view.page), []);
-  await at('repair-fix').click();
-  await at('repair-steps').waitFor({ state: 'detached' });
-  assert.ok(await at('repair-confirm').isDisabled());
+  await view.page.keyboard.press('Escape');
+  await load(withFindings(failedGuest, stoppedPcsd));
+  await onAlarm().getByText('(+1 fix)').click();
+  await at('repair-steps').getByText('Restart pcsd', { exact: true }).waitFor();
+  await view.page.getByRole('checkbox', { name: 'Restart pcsd on pve2' }).click();
+  await at('repair-steps').getByText('Restart pcsd', { exact: true }).waitFor({ state: 'detached' });
   findings = [];
   await at('repair-refresh').click();
-  await at('repair-dialog')
-    .getByText(/of the connected nodes are in order\. Not checked: n3\./)
-    .waitFor();
+  await at('repair-nothing').waitFor();
+  assert.ok(await at('repair-confirm').isDisabled());
   served.api.planRepair = planRepair;
 });
 
@@ -280,7 +293,7 @@ test('the card on the overview opens the repair of its cluster', async () => {
     { name: 'prod', nodes: 3 },
     { name: 'branch', nodes: 3, off: [2, 3] },
   ];
-  await load(inventedSnapshot(clusters), 'overview');
+  await load(withRepairOffer(inventedSnapshot(clusters), CONTINUE), 'overview');
   await at('repair-branch').waitFor();
   assert.equal(await at('repair-prod').count(), 0);
   await inAllLooks(view, 'repair-overview');
@@ -331,7 +344,7 @@ test('a cluster of Corosync 2 is offered no repair', async () => {
   );
   await at('cluster-trouble').waitFor();
   await at('apply').waitFor();
-  assert.equal(await view.page.getByRole('button', { name: 'Repair…' }).count(), 0);
+  assert.equal(await repairButtonIn(view.page).count(), 0);
 });
 
 test('Configuration offers the repair when the file cannot be opened', async () => {

@@ -4,6 +4,8 @@ import { after, before, test } from 'node:test';
 import { openPage, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';
 import { serveInvented } from '../serve-invented.ts';
+import { withRepairOffer } from '../invented-checkup.ts';
+import { repairButtonOfAlarm } from '../repair/repair-button.ts';
 
 let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
@@ -18,17 +20,18 @@ after(async () => {
 
 test('an outage has one primary button, its alarm is one sentence and one button, and the icon rail does not scroll sideways', async () => {
   const { page } = view;
-  served.show(inventedSnapshot([{ name: 'prod', nodes: 3, off: [2, 3] }]));
+  const offer = 'Continue without pve2 and pve3…';
+  served.show(withRepairOffer(inventedSnapshot([{ name: 'prod', nodes: 3, off: [2, 3] }]), offer));
   await page.setViewportSize({ width: 1100, height: 700 });
   await page.evaluate("location.hash = '#/topology'");
   const alarm = page.getByTestId('cluster-trouble');
-  await alarm.getByRole('button', { name: 'Repair…' }).waitFor();
+  await repairButtonOfAlarm(page).waitFor();
   assert.equal(
     await alarm.locator('p').innerText(),
     'pve2 and pve3 are offline. Read-only until one more node returns.',
   );
-  assert.deepEqual(await alarm.getByRole('button').allInnerTexts(), ['Repair…']);
-  assert.deepEqual(await page.locator('main button.primary').allInnerTexts(), ['Repair…']);
+  assert.deepEqual(await alarm.getByRole('button').allInnerTexts(), [offer]);
+  assert.deepEqual(await page.locator('main button.primary').allInnerTexts(), [offer]);
   const overflow = "(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('.sidebar'))";
   assert.equal(await page.evaluate(overflow), 0);
   served.show(inventedSnapshot([{ name: 'prod', nodes: 3, off: [3] }]));

@@ -24,6 +24,7 @@ export const VMS: readonly GuestProof[] = [
       void (await nodes[1].run(
         `${vmScript('hp2', 301, SMALL_FIRMWARE)}truncate -s 128K /var/lib/vz/images/301/vm-301-disk-1.raw`,
       )),
+    proves: 'fix',
     async byHand({ nodes }, { remedy }) {
       assert.match(remedy?.text ?? '', /Add an EFI disk with efitype=4m/);
       await nodes[1].run('qm set 301 --efidisk0 local:1,efitype=4m');
@@ -37,6 +38,7 @@ export const VMS: readonly GuestProof[] = [
       void (await old.run(
         String.raw`cd /etc/pve; printf 'vzdump: nightly\n\tschedule 2020-01-01\n\tall 1\n' > jobs.cfg; sleep 3; echo 'storage nas' >> jobs.cfg`,
       )),
+    proves: 'detection',
     async byHand({ nodes: [old] }, { remedy }) {
       assert.match(await old.run(remedy?.command ?? ''), /jobs\.cfg/);
       await old.run(`sed -i '/^storage nas/d' /etc/pve/jobs.cfg`);
@@ -60,6 +62,7 @@ export const MIGRATION: readonly GuestProof[] = [
   {
     faults: ['migration-setting'],
     provoke: async ({ nodes: [old] }) => void (await old.run("echo 'migration: fast' > /etc/pve/datacenter.cfg")),
+    proves: 'fix',
     async byHand({ nodes: [old] }, { remedy }) {
       const line = /write "(.*?)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail();
       await old.run(`echo '${line},network=10.10.20.0/24' > /etc/pve/datacenter.cfg`);

@@ -35,6 +35,7 @@ pvecm ha pause
 pvecm delnode ${name}
 pvecm ha resume`);
   },
+  proves: 'fix',
   async byHand({ lab, nodes: [first, , third] }, { message, remedy }) {
     const advice = `${message} ${remedy?.text}`;
     const command = /"(pvecm qdevice setup) ADDRESS"/.exec(advice)?.[1] ?? assert.fail(advice);

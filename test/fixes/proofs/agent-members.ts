@@ -67,6 +67,7 @@ export const reinstalled: AgentProof = {
       'systemctl disable --quiet --now corosync corosync-qdevice corosync-qnetd; rm /etc/corosync/corosync.conf',
     );
   },
+  proves: 'fix',
   async byHand(rig, finding) {
     const { causes } = await rig.app.api.planRepair(clusterOf(rig).id, {});
     assert.doesNotMatch(JSON.stringify(causes), /cannot log in|is unreachable/);
@@ -103,7 +104,7 @@ systemctl start --no-block ${PMXCFS}`);
 const damagedProgram = onThirdNode(
   'agent-silent',
   `echo 'not a program' > ${HOME}/current/agent.mjs && systemctl reload ssh && ss --kill --no-header sport 22`,
-  { byHand: installAgentAgain },
+  { proves: 'fix', byHand: installAgentAgain },
 );
 
 /** Without its program, the node does not rejoin after a reboot. */
@@ -114,6 +115,7 @@ export const deletedAgent = (...effects: FaultId[]): AgentProof => ({
     await nodes[2].runOnConsole(waitFor(`rm -rf ${HOME}`, 10));
     await nodes[2].reboot();
   },
+  proves: 'fix',
   async byHand(rig, finding) {
     const { causes } = await rig.app.api.planRepair(clusterOf(rig).id, {});
     assert.doesNotMatch(JSON.stringify([causes, clusterOf(rig).findings]), /cannot log in|start corosync|pve-cluster/);

@@ -32,6 +32,7 @@ const backupFailed: AgentProof = {
 mount -t tmpfs -o size=32m backups ${TREE}/backup
 ${fill(`${TREE}/backup/filler`, 33)}
 systemctl restart ${PMXCFS}`)),
+  proves: 'detection',
   byHand: async ({ nodes }) => void (await nodes[0].runOnConsole(`rm ${TREE}/backup/filler`)),
   verify: async ({ nodes }) => void (await nodes[0].runOnConsole(`ls ${TREE}/backup/*.db`)),
   restore: async ({ nodes }) => void (await nodes[0].attemptOnConsole(`umount --lazy ${TREE}/backup`)),
@@ -42,6 +43,7 @@ const setPrefix = (from: number, to: number): string =>
   `ip address add ${network}.3/${to} dev ${nic} && ip address delete ${network}.3/${from} dev ${nic}`;
 
 const broadcastAddress = onThirdNode('node-address-broadcast', setPrefix(24, 30), {
+  proves: 'detection',
   byHand: async ({ nodes }) => void (await nodes[2].runOnConsole(setPrefix(30, 24))),
   verify: async ({ nodes }) => void (await nodes[2].runOnConsole('! pvecm status 2>&1 | grep broadcast')),
   restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(setPrefix(30, 24))),
@@ -59,6 +61,7 @@ const fullDisks: AgentProof = {
   timeout -s KILL 8 dd status=none if=/dev/urandom of=/etc/pve/ballast bs=900K count=1 iflag=fullblock || break
 done`);
   },
+  proves: 'detection',
   async byHand({ nodes }) {
     for (const host of nodes.slice(0, 2)) await host.runOnConsole(`rm ${TREE}/filler`);
   },
@@ -85,6 +88,7 @@ const writesOnBothSides: AgentProof = {
     await first.runOnConsole(waitFor('echo majority > /etc/pve/majority', 30));
     await third.runOnConsole('nft delete table inet fault');
   },
+  proves: 'fix',
   async byHand(rig, { remedy }) {
     const [first] = rig.nodes;
     assert.ok(remedy?.action?.kind === 'review-set-aside' && remedy.command !== undefined);
@@ -107,6 +111,7 @@ export const forcedQuorum: AgentProof = {
     assert.match(await first.runOnConsole('pvecm status'), /^Do not start or reconnect hp2 and hp3 yet\./m);
     await first.runOnConsole(waitFor('echo forced > /etc/pve/forced-work', 30));
   },
+  proves: 'fix',
   async byHand({ nodes: [first, ...others] }, { remedy }) {
     await first.runOnConsole(/run "(pmxcfs prefer)" on hp1/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text));
     for (const [index, host] of others.entries())
@@ -151,6 +156,7 @@ const rejectedConf: AgentProof = {
 ${raiseVersion} ${SHARED_CONF} | sed 's/ring1_addr: ${network}.3$/ring1_addr: nosuchhost.invalid/' > ${SHARED_CONF}.new
 mv ${SHARED_CONF}.new ${SHARED_CONF}
 ${waitFor(`test -f ${SHARED_CONF}.refused`, 60)}`)),
+  proves: 'detection',
   byHand: async ({ nodes }) =>
     void (await nodes[0].runOnConsole(
       `sed -i 's/nosuchhost.invalid/${network}.3/' ${SHARED_CONF}.refused && mv ${SHARED_CONF}.refused ${SHARED_CONF}`,
@@ -183,6 +189,7 @@ export const PROOFS = [
     `mkdir -p ${SLOW_START} && printf '[Service]\\nExecStartPre=timeout 200 sh -c "while [ -d ${SLOW_START} ]; do sleep 1; done"\\n' > ${SLOW_START}/slow.conf &&
 systemctl daemon-reload && systemctl stop ${PMXCFS} && systemctl start --no-block ${PMXCFS} && sleep 5`,
     {
+      proves: 'detection',
       byHand: async ({ nodes }) => void (await nodes[2].runOnConsole(`rm -r ${SLOW_START} && systemctl daemon-reload`)),
     },
   ),

@@ -59,6 +59,7 @@ export const WRONG_CABLES: CorosyncProof = {
     ]);
     await wire(rig, wrong);
   },
+  proves: 'detection',
   byHand: (rig) => wire(rig),
   verify: async ({ nodes }) => void (await runOn(nodes, `${READ_WIRING} | grep -x 'a b'`)),
   async restore({ nodes }) {
@@ -73,6 +74,7 @@ export const LEASED_ADDRESS: CorosyncProof = {
     await first.runOnConsole('ip address change 10.10.10.1/24 dev net10 valid_lft 3600 preferred_lft 3600');
   },
   // The permanent settings of the host have the static address.
+  proves: 'detection',
   byHand: async ({ first }) => void (await first.runOnConsole('networkctl reconfigure net10')),
   verify: async ({ first }) => void (await first.runOnConsole('ip -4 address show net10 permanent | grep 10.10.10.1/')),
 };

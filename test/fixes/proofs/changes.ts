@@ -40,6 +40,7 @@ export const STOPPED_TIMER: CorosyncProof = {
     await tryLongerToken(rig);
     await rig.last.runOnConsole('systemctl stop ringmaster-trial');
   },
+  proves: 'detection',
   byHand: async (rig) => void (await rig.app.api.revertConf(viewOf(rig).id)),
   verify: expectOldToken,
 };
@@ -51,6 +52,7 @@ export const HARMFUL_TRIAL: CorosyncProof = {
     await rig.last.runOnConsole(dropIncoming('iifname net20'));
     await startTrial(rig, (text) => text.replace(/^( *)ring0_addr: .*\D(\d+)$/gm, '$&\n$1ring2_addr: 10.10.20.$2'));
   },
+  proves: 'detection',
   byHand: async (rig) => void (await rig.app.api.revertConf(viewOf(rig).id)),
   async verify(rig) {
     await runOn(rig.nodes, `! grep ring2_addr ${CONF}`);
@@ -62,6 +64,7 @@ export const HARMFUL_TRIAL: CorosyncProof = {
 export const UNFINISHED_ROLLBACK: CorosyncProof = {
   faults: ['rollback-incomplete'],
   provoke: loseLinkInTrial,
+  proves: 'detection',
   byHand: restoreNetwork,
   async verify(rig) {
     await expectOldToken(rig);
@@ -99,6 +102,7 @@ printf '[Service]\\nExecStartPre=sh -c "while [ -e /run/hold ]; do sleep 0.2; do
     restart.catch(() => undefined);
     await last.runOnConsole(waitFor('systemctl is-active corosync | grep activating', 200));
   },
+  proves: 'detection',
   async byHand({ last }) {
     await last.runOnConsole('rm /run/hold');
     await restart;

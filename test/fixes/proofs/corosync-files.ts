@@ -65,6 +65,7 @@ export const OTHER_CIPHER: CorosyncProof = {
 const completeEdit = (fault: FaultId): CorosyncProof => ({
   faults: [fault, 'stale'],
   provoke: async ({ last }) => void (await last.runOnConsole(setOnDisk('max_messages', 19))),
+  proves: 'fix',
   async byHand(rig) {
     const { repair, type } = rig;
     assert.match((await repair.plan(['unloaded-edit'])).confirmations[0]?.text ?? '', /^Discard the edit/);
@@ -81,6 +82,7 @@ export const REDUNDANT_RINGS: CorosyncProof = {
   faults: ['old-dialect'],
   provoke: (rig) => editConf(rig, (text) => setValue(text, 'totem', 'rrp_mode', 'passive')),
   // The button "Convert to links" calls this function.
+  proves: 'detection',
   byHand: (rig) =>
     applyAndKeep(rig, (text) => {
       const converted = rrpToKnet(text, recogniseDialect(text).dialect);
@@ -102,6 +104,7 @@ export const NO_QUORUM_SECTION: CorosyncProof = {
     await runOn(nodes, `systemctl stop corosync && cp /root/edited ${CONF}`);
     await runOn(nodes, 'systemctl start corosync');
   },
+  proves: 'fix',
   async byHand({ repair, type }) {
     const stopped = type === 'proxmox' ? [] : (['service-stopped'] as const);
     const hasQuickFix = ({ conf }: { readonly conf: { readonly source: string } }): boolean =>
@@ -149,6 +152,7 @@ export const UNKNOWN_RING_NAME: CorosyncProof = {
     const forget = `sed -i '/ ring-${rig.first.name}$/d' /etc/hosts`;
     await rig.last.runOnConsole(`${stopStack(rig)} && ${forget} && ! systemctl start corosync`);
   },
+  proves: 'fix',
   async byHand(rig) {
     const { first, last, repair } = rig;
     await keepsRunning(rig, () => repair.repairInPage(['name-resolution']));

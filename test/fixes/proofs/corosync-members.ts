@@ -63,6 +63,7 @@ export const POWERED_OFF: CorosyncProof = {
     await rig.last.runOnConsole(stopStack(rig));
     await rig.last.cutPower();
   },
+  proves: 'detection',
   byHand: ({ last }) => last.start(),
   verify: expectHealthy,
 };
@@ -77,6 +78,7 @@ export const OFF_DURING_CHANGE: CorosyncProof = {
     await first.runOnConsole(waitForMembers(nodes.length - 1));
     await editConf(rig, (text) => text, nodes.slice(0, -1));
   },
+  proves: 'fix',
   async byHand({ last }, { remedy }) {
     const copy = /Run "scp (.*?)" there, then "reboot"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text);
     await last.start();
@@ -119,6 +121,7 @@ export const SHORTENED_NODELIST: CorosyncProof = {
     await runOn(rig.nodes, stopStack(rig));
     await standAlone(rig);
   },
+  proves: 'fix',
   async byHand(rig, { remedy }) {
     const { api } = rig.app;
     const { id } = viewOf(rig);

@@ -16,10 +16,11 @@ import {
 } from '../corosync-rig.ts';
 import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
 
-/** Repair changes no network. It names the fault, and prints the command. */
+/** Repair changes no network. The diagnosis names the fault, and the runner runs the command that it shows. */
 const networkFault = (title: RegExp, script: string, undo: string): CorosyncProof => ({
-  faults: ['link-down'],
+  faults: ['link-down', 'link-cause'],
   provoke: async ({ last }) => void (await last.runOnConsole(`${script} && ${waitFor(LINK_IS_DOWN, 30)}`)),
+  proves: 'fix',
   async byHand(rig) {
     const { app, last, repair } = rig;
     const { findings } = await app.api.checkUp(viewOf(rig).id);
@@ -30,7 +31,6 @@ const networkFault = (title: RegExp, script: string, undo: string): CorosyncProo
       findings.find(({ id }) => id === 'link-down')?.remedy?.steps?.map(({ command }) => command),
       causes[0]?.commands?.map(({ command }) => command),
     );
-    for (const { command } of causes[0]?.commands ?? []) await last.runOnConsole(command);
   },
   verify: expectHealthy,
   async restore(rig) {
@@ -66,6 +66,7 @@ const newAddress = (fault: FaultId, address: string): CorosyncProof => ({
   async provoke(rig) {
     await rig.last.runOnConsole(`${fault === 'stopped' ? stopStack(rig) : ''}\n${moveTo(address)}`);
   },
+  proves: 'fix',
   byHand: (rig) => keepsRunning(rig, () => rig.repair.repair(['address-changed'])),
   async verify(rig) {
     await rig.first.runOnConsole(`corosync-cfgtool -n | grep -F -e '->${address}'`);
@@ -109,6 +110,7 @@ export const LARGE_PACKETS_LOST: CorosyncProof = {
     await rig.last.runOnConsole(dropIncoming('udp dport 5405 meta length gt 700 numgen inc mod 4 != 0'));
     await rig.first.runOnConsole(sendMessages(rig));
   },
+  proves: 'detection',
   byHand: async ({ last }) => void (await last.runOnConsole(STOP_DROPPING)),
   async verify({ nodes }) {
     await runOn(nodes, `before=$(${READ_RETRANSMITS}) && sleep 3 && [ "$before" = "$(${READ_RETRANSMITS})" ]`);

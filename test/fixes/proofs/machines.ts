@@ -19,6 +19,7 @@ const filledDisk = (fault: FaultId, index: 0 | 1, size: string): MachineProof =>
     void (await nodes[index].run(
       `${MOUNT} && mkdir ${FOLDER}/dumps && head -c ${size} /dev/zero > ${FOLDER}/dumps/core`,
     )),
+  proves: 'detection',
   async byHand({ nodes }, { remedy }) {
     assert.match(await nodes[index].run(remedy?.command ?? ''), /^20M\t\S+\/dumps$/m);
     await nodes[index].run(`rm -r ${FOLDER}/dumps`);
@@ -68,6 +69,7 @@ const upgraded = (fault: FaultId, name: string, script: string, readVersion: str
     if ((await last.attempt(readVersion)).code !== 0) await installPackages({ last }, [other, last], name);
     await last.run(script);
   },
+  proves: 'detection',
   byHand: ({ nodes: [, , last] }) => installPackages({ last }, [last], name),
   verify: async ({ nodes: [, other, last] }) => assert.equal(await last.run(readVersion), await other.run(readVersion)),
 });

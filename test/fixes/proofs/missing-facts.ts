@@ -35,6 +35,7 @@ async function expectMembersShown(rig: CorosyncRig): Promise<void> {
 export const NODE_NOT_ADDED: CorosyncProof = {
   faults: ['unseen'],
   provoke: (rig) => forget(rig, [rig.last]),
+  proves: 'detection',
   byHand: addAllNodes,
   verify: expectMembersShown,
   restore: addAllNodes,
@@ -46,6 +47,7 @@ export const ONLY_STOPPED_NODE_ADDED: CorosyncProof = {
     await rig.last.runOnConsole(stopStack(rig));
     await forget(rig, rig.nodes.slice(0, -1));
   },
+  proves: 'detection',
   byHand: addAllNodes,
   verify: expectMembersShown,
   async restore(rig) {
@@ -58,6 +60,7 @@ export const ONLY_STOPPED_NODE_ADDED: CorosyncProof = {
 export const SSH_BLOCKED: CorosyncProof = {
   faults: ['no-contact'],
   provoke: async ({ nodes }) => void (await runOn(nodes, dropIncoming('tcp dport 22'))),
+  proves: 'detection',
   byHand: async ({ nodes }) => void (await runOn(nodes, STOP_DROPPING)),
   verify: async ({ nodes }) => void (await runOn(nodes, '! nft list table inet fault')),
   restore: async ({ nodes }) => void (await runOn(nodes, STOP_DROPPING)),
@@ -72,6 +75,7 @@ export const BROKEN_TOOL: CorosyncProof = {
     // The app asks Pacemaker again when the CIB changes.
     await first.runOnConsole('crm_attribute --name batch-limit --update 7');
   },
+  proves: 'detection',
   byHand: async ({ nodes }) => void (await runOn(nodes, MAKE_EXECUTABLE)),
   verify: expectHealthy,
   restore: async ({ nodes }) => void (await runOn(nodes, MAKE_EXECUTABLE)),

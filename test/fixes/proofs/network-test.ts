@@ -30,12 +30,14 @@ export const PROOFS: readonly Proof<SbdCluster>[] = [
   {
     faults: ['latency'],
     provoke: async ({ nodes }) => void (await nodes[2].run(setPrefix(24, 25))),
+    proves: 'other-case',
     byHand: async ({ nodes }) => void (await nodes[2].run(setPrefix(25, 24))),
     verify: async (rig) => void (await rig.onAll('ip route show dev net10 | grep ^10.10.10.0/24')),
   },
   {
     faults: ['network-untested'],
     provoke: async ({ nodes }) => void (await nodes[1].run(dropping('udp dport 5411'))),
+    proves: 'fix',
     async byHand({ nodes }, { remedy }) {
       const port = /allow UDP port (\d+)/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text);
       await nodes[1].run(`nft insert rule inet provoked in udp dport ${port} counter accept`);

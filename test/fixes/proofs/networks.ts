@@ -39,6 +39,7 @@ nft 'table ip nfs { chain in { type nat hook prerouting priority -100; tcp dport
       `mkdir -p /etc/pve; echo 'migration: network=${hp1.address.replace(/\d+$/, '0')}/24' > /etc/pve/datacenter.cfg`,
     );
   },
+  proves: 'detection',
   byHand: ({ app }) => editConf(app, (text) => withPreferredLink(text, 3)),
   async verify(rig) {
     assert.equal((await rig.nodes[0].run('corosync-cfgtool -n')).match(/LINK: 1 .* enabled connected/g)?.length, 2);
@@ -57,6 +58,7 @@ networkctl reconfigure ${to}`;
 export const NIC_NAMES: NetworkProof = {
   faults: ['nic-names'],
   provoke: async ({ nodes }) => void (await nodes[2].run(rename('net10', 'eno2'))),
+  proves: 'detection',
   byHand: async ({ nodes }) => void (await nodes[2].run(rename('eno2', 'net10'))),
   verify: async (rig) => void (await rig.onAll('ip address show net10 | grep 10.10.10')),
 };
@@ -68,6 +70,7 @@ export const TOKEN: NetworkProof = {
   // The token timeout is 8.65 s, so the node stays a member.
   provoke: async ({ nodes }) =>
     void (await nodes[2].run(`kill -STOP $(pidof corosync); sleep ${PAUSE_S - 0.8}; kill -CONT $(pidof corosync)`)),
+  proves: 'fix',
   async byHand({ app }, { remedy }) {
     const token = /raise token to (\d+)/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text);
     await editConf(app, (text) => setValue(text, 'totem', 'token', token));
@@ -78,6 +81,7 @@ export const TOKEN: NetworkProof = {
 export const TWO_QUORUMS: NetworkProof = {
   faults: ['two-quorums'],
   provoke: (rig) => rig.start({ sbd: 'none', quorum: 'two_node: 1' }),
+  proves: 'detection',
   byHand: ({ app }) => editConf(app, (text) => removeKey(text, 'quorum', 'two_node')),
   verify: async (rig) => {
     for (const status of await rig.onAll('corosync-quorumtool -s')) assert.doesNotMatch(status, /2Node/);
@@ -95,6 +99,7 @@ export const HEURISTICS: NetworkProof = {
     await qnetd.run('systemctl restart corosync-qnetd');
     await rig.start({ count: 2, sbd: 'diskless', quorum: `device {\nmodel: net\nvotes: 1\n${net}\n${heuristics}\n}` });
   },
+  proves: 'detection',
   byHand: async (rig) => void (await rig.onAll(`install /usr/bin/true ${HEURISTIC}`)),
   verify: async (rig) => void (await rig.onAll('corosync-qdevice-tool -sv | grep "Heuristics result:.Pass"')),
 };

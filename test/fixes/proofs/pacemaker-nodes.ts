@@ -188,6 +188,7 @@ const NO_DC: PcsProof = {
     await runOnAll(rig, 'systemctl stop pacemaker');
     await runOnAll(rig, 'systemctl start pacemaker');
   },
+  proves: 'detection',
   byHand: (rig) => waitUntil(rig, ALL_ONLINE),
   verify: (rig) => check(rig, `crm_mon -1 | grep -q 'Current DC: hp'`),
   restore: async (rig) => void (await run(rig, 'crm_attribute --name dc-deadtime --update 2s')),

@@ -66,6 +66,7 @@ const STOP_FAILED: PcsProof = {
       await waitUntil(rig, hasFailed('nfs', 'hp2'));
     });
   },
+  proves: 'fix',
   byHand: async ({ cluster }) => void (await cluster.nodes[1].runOnConsole('rm /run/Service-nfs')),
   verify: (rig) => check(rig, runsOn('nfs', 'hp[13]')),
   restore: (rig) => remove(rig, 'nfs'),
@@ -152,6 +153,7 @@ const NO_CAPACITY: PcsProof = {
     await run(rig, 'crm_attribute --name placement-strategy --update utilization');
     await create(rig, service('big', pairs('utilization', { cpu: 4 })));
   },
+  proves: 'detection',
   async byHand(rig, { remedy }) {
     assert.match(await run(rig, remedy?.command ?? 'false'), /hp1 capacity:/);
     await run(rig, 'for node in hp1 hp2; do crm_attribute --node $node --utilization --name cpu --update 4; done');
@@ -175,6 +177,7 @@ const RULE: PcsProof = {
       `${location('vpn', 'hp1', 100)}<rsc_location id="ping" rsc="vpn">${rule}</rsc_location>`,
     );
   },
+  proves: 'detection',
   async byHand(rig, { remedy }) {
     const [, name, command = 'false'] =
       /node attribute (\S+)\. Compare its values in "(.*?)"/.exec(remedy?.text ?? '') ?? [];

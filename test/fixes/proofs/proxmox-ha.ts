@@ -27,6 +27,7 @@ const whatIfHp2Failed = async ({ app, on }: ProxmoxRig) =>
 export const DISABLED_SERVICES: PveProof = {
   faults: ['lrm-dead', 'no-recovery', 'not-enabled'],
   provoke: async (rig) => void (await rig.run('hp3', 'systemctl disable --now pve-ha-lrm pve-ha-crm 2>&1')),
+  proves: 'fix',
   async byHand(rig) {
     assert.match((await whatIfHp2Failed(rig))?.reason ?? '', /assign it to hp3/);
     assert.equal(rig.answerOf('recovery'), 'no');
@@ -109,6 +110,7 @@ export const GUEST_IN_ERROR: PveProof = {
       `ha-manager set vm:101 --max_restart 0 --max_relocate 0 && echo 'lock: backup' >> ${CONF_101} && kill $(cat /run/qemu-server/101.pid)`,
     );
   },
+  proves: 'fix',
   async byHand(rig) {
     const findFailure = () => rig.listFaults().find(({ fault }) => fault === 'guest-failed');
     await rig.waitForStatus(() => findFailure()?.quote !== undefined, 30_000);
@@ -126,6 +128,7 @@ export const STRICT_RULE: PveProof = {
     const rule = String.raw`node-affinity: near\n\tnodes hp2\n\tresources vm:102\n\tstrict 1\n`;
     await rig.run('hp1', `printf '${rule}' > /etc/pve/ha/rules.cfg`);
   },
+  proves: 'detection',
   async byHand(rig, { message }) {
     assert.match(message, /"near" allows none/);
     assert.equal((await whatIfHp2Failed(rig))?.fate, 'stops');
@@ -148,6 +151,7 @@ export const RUNNING_TWICE: PveProof = {
     );
     await rig.run('hp1', TWICE.map((vmid) => `qm start ${vmid}`).join(' && '));
   },
+  proves: 'fix',
   byHand: (rig) =>
     rig.waitForStatus(() => /vm:104, vm:105 and vm:106 are running twice/.test(rig.on.cluster.health.headline), 60_000),
   async verify(rig) {
@@ -164,6 +168,7 @@ export const FROZEN_OFFLINE: PveProof = {
     await rig.run('hp2', 'systemctl stop pve-ha-lrm pve-ha-crm');
     await rig.on.hosts.cutPower(['hp2']);
   },
+  proves: 'fix',
   async byHand({ app, on }, { remedy }) {
     assert.deepEqual(remedy?.action, { kind: 'recover-guests', nodeId: 2, name: 'hp2' });
     await on.finish(app.api.recoverGuests(on.cluster.id, 2, true), 'done');
@@ -174,6 +179,7 @@ export const FROZEN_OFFLINE: PveProof = {
 export const NO_NODE_LEFT: PveProof = {
   faults: ['no-node-left'],
   provoke: (rig) => rig.on.hosts.cutPower(['hp2']),
+  proves: 'detection',
   byHand: (rig) => rig.on.hosts.boot(['hp2']),
   async verify(rig) {
     await rig.on.assertVotes(['hp1'], 3);
@@ -189,6 +195,7 @@ export const SUSPENDED_MANAGER: PveProof = {
     await rig.run(master, 'systemctl kill --signal=STOP pve-ha-crm');
     await rig.waitForStatus(() => rig.listFaults().some(({ fault }) => fault === 'no-ha-manager'), 45_000);
   },
+  proves: 'fix',
   byHand: (rig, finding) => rig.runSteps(finding),
   verify: (rig) => rig.assertHaStatus(/^master hp\d \(active/m),
 };
@@ -197,6 +204,7 @@ export const MISSING_CONFIGURATION: PveProof = {
   faults: ['guest-down'],
   provoke: async (rig) =>
     void (await rig.run('hp1', String.raw`printf '\nvm: 999\n\tstate started\n' >> /etc/pve/ha/resources.cfg`)),
+  proves: 'fix',
   byHand: async (rig, { remedy }) =>
     void (await rig.run('hp1', /"(ha-manager .*)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text))),
   verify: async (rig) =>

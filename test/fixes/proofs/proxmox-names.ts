@@ -58,6 +58,7 @@ export const NEW_HOST_KEY: PveProof = {
   async provoke(rig) {
     await rig.run('hp3', `${replaceKey('/etc/ssh/ssh_host_rsa_key')} && systemctl reload ssh`);
   },
+  proves: 'fix',
   async byHand(rig, { evidence }) {
     assert.match(evidence[0]?.text ?? '', /Host key verification failed/);
     assert.equal(rig.answerOf('management'), 'no');
@@ -93,6 +94,7 @@ export const RENAMED: PveProof = {
       `systemctl stop pve-ha-lrm pve-ha-crm && ${rename} && systemctl restart pve-cluster pve-ha-crm pve-ha-lrm`,
     );
   },
+  proves: 'fix',
   async byHand(rig) {
     assert.deepEqual(
       rig.listFaults().map(({ fault }) => fault),

@@ -21,6 +21,7 @@ export const GAVE_UP: PveProof = {
     );
     await rig.waitOn('hp3', "journalctl -u pve-cluster | grep -q 'disk is full'");
   },
+  proves: 'fix',
   async byHand(rig, { remedy }) {
     assert.match(await rig.run('hp1', 'cat /etc/pve/.members'), /"hp3": \{ "id": 3, "online": 1/);
     assert.equal(rig.answerOf('configuration'), 'no');
@@ -96,6 +97,7 @@ export const STOPPED_WITH_GUEST: PveProof = {
     await rig.run('hp2', 'systemctl stop pve-cluster');
     await rig.waitForResetAlarm();
   },
+  proves: 'fix',
   async byHand(rig, finding) {
     assert.deepEqual(rig.on.cluster.health.reset?.nodes, ['hp2']);
     await rig.runSteps(finding);
@@ -118,6 +120,7 @@ export const LOST_QUORUM: PveProof = {
     await rig.pve.blockCorosync(rig.on.hosts.get('hp2'), true);
     await rig.waitForResetAlarm();
   },
+  proves: 'detection',
   byHand: (rig) => rig.pve.blockCorosync(rig.on.hosts.get('hp2'), false),
   verify: async (rig) => assert.match(await rig.run('hp2', 'corosync-quorumtool -s'), /Quorate: +Yes/),
   restore: (rig) => rig.pve.blockCorosync(rig.on.hosts.get('hp2'), false),
@@ -126,6 +129,7 @@ export const LOST_QUORUM: PveProof = {
 export const DELETED: PveProof = {
   faults: ['node-deleted'],
   provoke: async (rig) => void (await rig.run('hp1', 'pvecm delnode hp3')),
+  proves: 'fix',
   async byHand({ app, on }, finding) {
     assert.deepEqual(finding.remedy?.action, { kind: 'separate-node', nodeId: 3, name: 'hp3', canRejoin: true });
     assert.equal(listFailures(await app.api.planSeparation(on.cluster.id, 3)), '');

@@ -25,6 +25,7 @@ const changeAddress = async (rig: ProxmoxRig, verb: string): Promise<void> =>
 export const REPEATED_ADDRESS: PveProof = {
   faults: ['host-name-address'],
   provoke: (rig) => changeAddress(rig, 'add'),
+  proves: 'detection',
   byHand: (rig) => changeAddress(rig, 'delete'),
   verify: async (rig) =>
     assert.equal(await rig.run('hp1', `ip -o address show to ${rig.on.hosts.address('hp1')} | wc -l`), '1'),
@@ -41,6 +42,7 @@ export const LONG_TOKEN: PveProof = {
     const text = withNextVersion(setValue(await rig.on.readConf(), 'totem', 'token', '23000'));
     await rig.on.hosts.writeSharedConf('hp1', text);
   },
+  proves: 'detection',
   byHand: ({ app }) => editConf(app, (text) => setValue(text, 'totem', 'token', '3000')),
   verify: async (rig) => assert.ok((await readTimeouts(rig)) < 30_000),
 };
@@ -51,6 +53,7 @@ export const MOVED_RING: PveProof = {
   provoke: async (rig) =>
     void (await rig.run('hp1', String.raw`sed -i -E 's/(ring0_addr: )([0-9]+\.){3}/\110.10.10./' ${LOCAL_CONF}`)),
   request: { fileEdit: 'complete' },
+  proves: 'fix',
   async byHand({ app, on }) {
     const { steps } = await app.api.planRepair(on.cluster.id, { fileEdit: 'complete' });
     assert.match(steps.map(({ title }) => title).join('\n'), /^Disarm HA$.*^Stop Corosync$.*^Arm HA again$/ms);

@@ -63,6 +63,7 @@ corosync-qnetd-certutil -i
 chown -R coroqnetd: /etc/corosync/qnetd/nssdb
 systemctl start corosync-qnetd`);
   },
+  proves: 'fix',
   async byHand(rig) {
     const plan = await rig.repair.plan(['qdevice'], {}, ({ causes }) =>
       rig.nodes.every(({ name }) => causes[0]?.nodes.includes(name)),
@@ -74,11 +75,12 @@ systemctl start corosync-qnetd`);
 };
 
 export const LOST_CERTIFICATES: CorosyncProof = {
-  faults: ['witness-no-vote'],
+  faults: ['witness-no-vote', 'service-cause'],
   async provoke(rig) {
     await ensureQDevice(rig);
     await rig.last.runOnConsole(`systemctl stop corosync-qdevice && rm -r ${NODE_CERTIFICATES}`);
   },
+  proves: 'fix',
   byHand: (rig) => keepsServer(rig, () => rig.repair.repair(['qdevice'])),
   verify: expectVotes,
 };
@@ -97,6 +99,7 @@ export const DISABLED_CLIENT: CorosyncProof = {
 export const QDEVICE_ON_LINK: CorosyncProof = {
   faults: ['qdevice-route'],
   provoke: ensureQDevice,
+  proves: 'detection',
   async byHand(rig) {
     const { address, number } = serverOf(rig);
     // The QDevice server must keep voting for the other nodes meanwhile.
@@ -118,6 +121,7 @@ export const HALF_REMOVED_QDEVICE: CorosyncProof = {
     await editConf(rig, withoutDevice);
     await runOn(rig.nodes, '! systemctl restart corosync-qdevice');
   },
+  proves: 'fix',
   async byHand({ repair }) {
     assert.match((await repair.repair(['qdevice'])).causes[0]?.title ?? '', /but corosync.conf has no QDevice/);
   },

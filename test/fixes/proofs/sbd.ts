@@ -54,6 +54,7 @@ export const WITHOUT_RESTART: readonly SbdProof[] = [
   {
     faults: ['sbd-disk-unreadable'],
     provoke: async ({ nodes }) => void (await nodes[2].run(`mv ${FIRST} /dev/lost; touch /etc/default/sbd`)),
+    proves: 'detection',
     async byHand({ nodes }, { remedy }) {
       assert.match((await nodes[2].attempt(remedy?.command ?? '')).stderr, /unreadable/);
       await nodes[2].run(`mv /dev/lost ${FIRST}`);
@@ -144,6 +145,7 @@ systemctl stop message`);
 export const TIE_BREAKER: SbdProof = {
   faults: ['sbd-tie-breaker'],
   provoke: (rig) => rig.start({ count: 2, sbd: 'diskless', quorum: 'two_node: 1' }),
+  proves: 'fix',
   async byHand(rig, { remedy }) {
     const [, added, removed] = /set "(.*?)" in place of "(.*?)"/.exec(remedy?.text ?? '') ?? assert.fail();
     await rig.onAll('systemctl stop pacemaker');

@@ -30,6 +30,7 @@ export const UNFINISHED_UPGRADE: CorosyncProof = {
 sed -i 's/3\.1\.[1-9]/3.1.0/g' /usr/sbin/corosync
 sed -i '/^Package: pacemaker$/,/^$/s/^Version: .*/&~1/' /var/lib/dpkg/status`);
   },
+  proves: 'detection',
   byHand: (rig) => install(rig, 'corosync pacemaker'),
   verify: expectSameVersions,
 };
@@ -39,6 +40,7 @@ export const WITHOUT_PACEMAKER: CorosyncProof = {
   async provoke({ last }) {
     await last.runOnConsole('systemctl stop pacemaker && dpkg --remove --force-depends pacemaker');
   },
+  proves: 'detection',
   byHand: (rig) => install(rig, 'pacemaker'),
   verify: expectSameVersions,
 };

@@ -13,6 +13,12 @@ export const UNPROVOKED: readonly Unprovoked[] = [
     reason: 'The test hosts have neither softdog nor a hardware watchdog.',
     source: SBD_MANUAL,
   },
+  {
+    fault: 'latency',
+    reason:
+      'No test delays the packets of a real link. Only different prefix lengths, which this entry also reports, are provoked.',
+    source: 'the network requirements in the Proxmox VE administration guide',
+  },
   { fault: 'clock', reason: 'All test hosts have the same clock, which no test may set.', source: TIME_SERVICES },
   {
     fault: 'time-service',

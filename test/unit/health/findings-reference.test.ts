@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { readSources } from '../../../agent/cli/manual/manual.ts';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { formatFindings } from '../../../build/findings/reference.ts';
-import { listUnprovoked } from '../../fixes/coverage.ts';
+import { loadCoverage } from '../../fixes/coverage.ts';
 
 const page = readSources().get('findings.md') ?? '';
 const ids = CATALOGUE.map(({ id }) => id).sort();
@@ -13,8 +13,16 @@ test('the reference has one entry for each fault', () => {
   assert.deepEqual(page.match(/(?<=^### ).*/gm)?.sort(), ids, 'run "npm run manual"');
 });
 
-test('the reference is current, and marks exactly the fixes without a proof as untested', async () => {
-  const unprovoked = await listUnprovoked();
-  assert.ok(page.includes(formatFindings(unprovoked)), 'run "npm run manual"');
-  assert.equal(page.match(/The fix is untested/g)?.length, unprovoked.length);
+test('the reference is current, and calls a fix tested only if its advice has run', async () => {
+  const coverage = await loadCoverage();
+  assert.ok(page.includes(formatFindings(coverage)), 'run "npm run manual"');
+  const listWith = (words: string): string[] =>
+    page
+      .split(/^### /m)
+      .slice(1)
+      .flatMap((entry) => (entry.includes(words) ? entry.split('\n', 1) : []))
+      .sort();
+  assert.deepEqual(listWith('The fix is tested as shown.'), coverage.fixed.toSorted());
+  assert.deepEqual(listWith('Only the detection is tested.'), coverage.detected.toSorted());
+  assert.deepEqual(listWith('The fix is untested.'), coverage.unprovoked.map(({ fault }) => fault).sort());
 });

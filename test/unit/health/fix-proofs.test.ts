@@ -2,15 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
-import { listProvedFaults, listUnprovoked } from '../../fixes/coverage.ts';
+import { loadCoverage } from '../../fixes/coverage.ts';
 
 const ids = CATALOGUE.map(({ id }) => id);
-const proved = new Set(await listProvedFaults());
-const unprovoked = await listUnprovoked();
+const { detected, fixed, unprovoked } = await loadCoverage();
 
 test('each entry of the catalogue has a proof, or is listed once as untested', (context) => {
-  context.diagnostic(`${ids.length} entries: ${proved.size} proved, ${unprovoked.length} unprovoked`);
-  const named = [...proved, ...unprovoked.map(({ fault }) => fault)];
+  context.diagnostic(
+    `${ids.length} entries: ${fixed.length} fixed as shown, ${detected.length} only detected, ${unprovoked.length} unprovoked`,
+  );
+  const named = [...fixed, ...detected, ...unprovoked.map(({ fault }) => fault)];
   assert.deepEqual(named.toSorted(), ids.toSorted());
 });
 

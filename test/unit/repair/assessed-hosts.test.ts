@@ -116,7 +116,7 @@ test('Pacemaker is not started on a node whose nodelist was cut down while the o
   assert.deepEqual(steps, []);
   assert.match(blockers.join(), /^Pacemaker may fence n1 and n2 .* stop Corosync on n3, and run the repair again/);
   const stopped = cluster.evidence().assessment.allFindings.find(({ id }) => id === 'pacemaker-stopped');
-  assert.match(stopped?.remedy?.text ?? '', /^Do not start Pacemaker yet: the running nodelist lacks n1 and n2/);
+  assert.match(stopped?.remedy?.doNot ?? '', /^Do not start Pacemaker yet: the running nodelist lacks n1 and n2/);
   cluster.stop(cluster.node(2));
   const next = cluster.plan();
   assert.equal(rosterOf(next.conf.text, cluster.evidence().hosts).members.length, 3);

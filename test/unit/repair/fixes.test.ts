@@ -121,7 +121,7 @@ test("a fix waits for the planner's steps, follows them on request, and replaces
       steps.map(({ command }) => command),
       ['fix-a'],
     );
-    assert.match(causes.find(({ kind }) => kind === 'authkey')?.advice ?? '', /Run Repair again/);
+    assert.match(causes.find(({ kind }) => kind === 'authkey')?.advice ?? '', /after these steps/);
   }
 });
 
@@ -196,6 +196,27 @@ test('a node of Proxmox VE whose database cannot be read is not called a standal
     return index === 2 ? { ...host, observation, store: null, storedConf: null, unread: ['config.db.'] } : host;
   });
   assert.deepEqual(cluster.plan({}, { ...healthy, hosts }).blockers, [
-    'n3: Could not read config.db. Correct that, and then read the nodes again.',
+    'n3: Could not read config.db. Correct that, and then check again.',
   ]);
+});
+
+test('a fix that several findings share is listed once, with one confirmation', () => {
+  const step = (command: string) => ({ node: 'n2', title: command, command });
+  const shared = { steps: [step('certs')], confirmation: 'The cause is fixed.' };
+  const longer = createFinding('hosts', 'reboot', { ...shared, steps: [step('hosts'), step('certs')] });
+  const twins = [createFinding('login', 'management', shared), createFinding('keys', 'management', shared)];
+  const cluster = new SimulatedCluster('proxmox', 3);
+  assert.deepEqual(listFixes(plan(cluster, twins)), ['n2 certs']);
+  const all = plan(cluster, [...twins, longer]);
+  assert.deepEqual([listFixes(all), all.confirmations.length], [['n2 hosts', 'n2 certs'], 1]);
+  const unconfirmed = createFinding('other', 'quorum', { steps: shared.steps });
+  assert.equal(plan(cluster, [unconfirmed, ...twins]).confirmations.length, 1, 'no confirmation is lost');
+});
+
+test('the button of a finding plans only its steps', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const [wanted, other] = [createFinding('guest', 'workloads'), createFinding('login', 'management')];
+  const { isPartial, steps } = plan(cluster, [wanted, other], { ...choose(wanted), onlyFixes: true });
+  assert.deepEqual([steps.map(({ command }) => command), isPartial], [['fix-guest'], true]);
 });

@@ -272,7 +272,7 @@ test('services whose state could not be read are not reported as stopped or not 
     blockers,
     ['n1', 'n2', 'n3'].map(
       (name) =>
-        `${name}: Could not read the state of its services (systemctl): timed out. Correct that, and then read the nodes again.`,
+        `${name}: Could not read the state of its services (systemctl): timed out. Correct that, and then check again.`,
     ),
   );
   assert.deepEqual([causes, steps], [[], []]);
@@ -293,8 +293,8 @@ test('a QDevice that does not vote gets its client started, its votes corrected,
   assert.match(planWith((text) => text.replace('votes: 1', 'votes: 2'), false, true).conf.text, /votes: 1\n/);
   const closed = planWith(String, true, false);
   assert.deepEqual(
-    [closed.steps, closed.causes[0]?.details],
-    [[], ['192.0.2.9 does not accept connections on TCP port 5403.']],
+    [closed.steps, closed.causes[0]?.title],
+    [[], 'The QDevice server 192.0.2.9 does not accept connections on TCP port 5403'],
   );
 });
 

@@ -18,6 +18,7 @@ import { MISSING_FACT_FAULTS, NO_CONTACT } from './missing-facts.ts';
 import { CHANGE_FAULTS } from './changes.ts';
 import { SET_ASIDE } from './set-aside.ts';
 import { CABLING_FAULTS } from './cabling.ts';
+import { DIAGNOSED_FAULTS } from './diagnosed.ts';
 import { LINK_FAULTS } from './links.ts';
 import { VERSION_FAULTS } from './versions.ts';
 import { KEY_FAULTS } from './keys.ts';
@@ -68,6 +69,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...KEY_FAULTS,
   ...VERSION_FAULTS,
   ...LINK_FAULTS,
+  ...DIAGNOSED_FAULTS,
   ...CABLING_FAULTS,
   SET_ASIDE,
   ...CHANGE_FAULTS,

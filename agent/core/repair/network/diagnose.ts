@@ -39,12 +39,19 @@ export function diagnoseNetwork(text: string, members: readonly Member[], checks
     })),
     checks,
   );
+  const isSeparated = (pair: readonly string[]): boolean => {
+    const [a, b] = members.filter(({ name }) => pair.includes(name));
+    return a !== undefined && b !== undefined && isCut(a.nodeId, b.nodeId);
+  };
   return {
-    causes: causes.map(({ advice, commands, evidence, link, nodes, title }) => ({
+    causes: causes.map(({ advice, commands, evidence, link, nodes, pairs, title }) => ({
       kind: 'network',
+      isDiagnosed: true,
+      link: { number: link, separated: [...new Set(pairs.filter(isSeparated).flat())] },
       nodes,
       title: `Link ${link}: ${title}`,
       details: evidence.map(({ node, text: seen }) => `${node}: ${seen}`),
+      evidence,
       advice,
       commands,
     })),

@@ -23,5 +23,5 @@ export function describeProtection({ byHand, held, kept }: Protection): string {
   const holds = held.length === 0 ? '' : ` ${listed(held)} ${isOrAre(held)} held out of the cluster.`;
   if (byHand.length > 0)
     return `The repair has done its part to keep ${listed(kept)}.${holds} If ${listed(byHand)} ${isOrAre(byHand)} running, the split brain is not safe until you have run the commands of the plan there.`;
-  return `The data of ${listed(kept)} is kept.${holds} Open Repair again to find the network fault and to let ${held.length === 1 ? 'it' : 'them'} rejoin.`;
+  return `The data of ${listed(kept)} is kept.${holds} The Health panel shows the network fault, and then offers to let ${held.length === 1 ? 'it' : 'them'} rejoin.`;
 }

@@ -40,7 +40,7 @@ export interface Situation extends CommandContext {
   readonly isDisconnected: boolean;
 }
 
-export interface ProtectionPlan extends Required<Omit<Findings, 'blockers'>> {
+export interface ProtectionPlan extends Required<Omit<Findings, 'blockers' | 'needsEdit'>> {
   readonly protection: Protection;
   readonly keepData: DataChoice;
   readonly steps: readonly Step[];

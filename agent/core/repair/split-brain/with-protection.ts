@@ -12,7 +12,7 @@ import type { ProtectionPlan } from './protection.ts';
 /** The commands that fix the network appear only when the sides may meet. */
 const postpone = ({ commands: _, isMergeForecast: __, ...cause }: RepairCause): RepairCause => ({
   ...cause,
-  advice: 'Do not fix this yet. Open Repair again after these steps.',
+  advice: 'Do not fix this yet. First choose the side to keep.',
 });
 
 /** `planRejoin` plans from the state after the protection. Its steps follow if nothing else must be fixed first. */

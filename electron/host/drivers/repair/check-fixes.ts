@@ -1,6 +1,7 @@
 /** Reads a cluster again to see whether a fix has worked, after the steps of a repair and for "Check again". */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { entryOf } from '../../../../agent/core/health/faults/catalogue.ts';
+import { DIAGNOSED_FAULTS } from '../../../../agent/core/health/faults/diagnosed.ts';
 import {
   findingKey,
   toFixTarget,
@@ -40,7 +41,7 @@ const chooseDepth = (targets: readonly FixTarget[]): 'complete' | 'logins' =>
   targets.some(({ check }) => check === 'management') ? 'logins' : 'complete';
 
 export async function checkAgain(
-  { applyChecks, checkups, fleet }: DriverContext,
+  { applyChecks, checkups, diagnoses, fleet }: DriverContext,
   clusterId: string,
   target: FixTarget,
 ): Promise<FixOutcome> {
@@ -52,12 +53,19 @@ export async function checkAgain(
   const startedMs = Date.now();
   const assessment = await assessAgain(fleet, clusterId, chooseDepth([target]));
   const checkup = needsCheckup ? await checkups.run(clusterId) : null;
+  const isDiagnosed = DIAGNOSED_FAULTS.some(({ id }) => id === target.fault);
+  await (isDiagnosed ? diagnoses.run(clusterId) : diagnoses.refresh(clusterId));
+  const diagnosis = diagnoses.stateOf(fleet.cluster(clusterId));
+  if (isDiagnosed && diagnosis?.error) return { state: 'unknown', reason: diagnosis.error };
   const isUntested = ({ isLive, observation }: HostFacts): boolean =>
     isLive && hasRefusedLogin(observation) && (observation.peerLogins?.atMs ?? 0) < startedMs;
   if (target.fault === 'login-failed' && assessment.facts.hosts.some(isUntested))
     return { state: 'unknown', reason: NOT_TESTED };
   // The view has a few findings that no assessment of the nodes has, such as those of a trial.
-  const shown = findSame(applyChecks.addTo(fleet.cluster(clusterId)).findings);
+  const shown = findSame([
+    ...applyChecks.addTo(fleet.cluster(clusterId)).findings,
+    ...(isDiagnosed ? (diagnosis?.causes ?? []) : []),
+  ]);
   return shown === undefined ? evaluateFix(target, { assessment, checkup }) : { state: 'remains', finding: shown };
 }
 

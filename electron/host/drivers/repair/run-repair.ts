@@ -4,6 +4,7 @@ import { refuseWhileAlive } from '../../../../agent/core/repair/signs-of-life.ts
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import { listCandidates, withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
+import { diagnose, type Diagnosis } from '../../../../agent/core/repair/diagnosis.ts';
 import { withFixes } from '../../../../agent/core/repair/fixes.ts';
 import { findRemainingFaults } from '../../../../agent/core/repair/outcome.ts';
 import { planRepair } from '../../../../agent/core/repair/plan.ts';
@@ -12,7 +13,7 @@ import { COMMAND_PREAMBLE } from '../../../../agent/core/repair/script.ts';
 import { planUrgentFixes } from '../../../../agent/core/repair/urgent-plan.ts';
 import { describeProtection } from '../../../../agent/core/repair/split-brain/outcome.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
-import type { RepairApproval, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
+import type { RepairApproval, RepairPlan, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Executed } from '../../ssh/command.ts';
@@ -31,20 +32,38 @@ const UNIT_MS = 31 * 60_000;
 const SETTLE_MS = 90_000;
 const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
 
+const makeStamp = (): string => new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
+
+type Readers = Pick<DriverContext, 'checkups' | 'fleet'>;
+
 /** Reads the cluster once. `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
-async function review({ checkups, fleet }: DriverContext, clusterId: string, request: RepairRequest, stamp: string) {
+async function review({ checkups, fleet }: Readers, clusterId: string, request: RepairRequest, stamp: string) {
   const evidence = await collectEvidence(fleet, clusterId, request.text);
   const logins = listLogins(fleet, clusterId, evidence);
   const allFindings = refuseWhileAlive(evidence.assessment.allFindings, evidence, logins);
   const findings = refuseWhileAlive(listCandidates(evidence), evidence, logins);
   const cluster = fleet.cluster(clusterId);
-  const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
+  const directory = `${BACKUP_DIRECTORY}/${stamp}-repair`;
   const sources = { findings: allFindings, news: checkups.stateOf(cluster).last?.news ?? [], logins };
-  const planWith = (choices: RepairRequest): ReviewedRepair => {
+  const complete = (planned: RepairPlan, choices: RepairRequest): ReviewedRepair => {
     const plan = withAssessedCauses(withFixes(planned, sources, choices, evidence), findings, evidence);
     return { ...plan, id: `${stamp}-${digestCommands(plan)}` };
   };
-  return { evidence, planWith, findings: [...allFindings, ...sources.news] };
+  const planned = planRepair(evidence, request, directory);
+  return {
+    evidence,
+    allFindings,
+    findings: [...allFindings, ...sources.news],
+    /** For another selection of fixes. */
+    planWith: (choices: RepairRequest) => complete(planned, choices),
+    planAnew: (choices: RepairRequest) => complete(planRepair(evidence, choices, directory), choices),
+  };
+}
+
+/** Changes nothing. */
+export async function diagnoseCluster(readers: Readers, clusterId: string): Promise<Diagnosis> {
+  const { allFindings, evidence, planAnew, planWith } = await review(readers, clusterId, {}, makeStamp());
+  return diagnose(evidence, allFindings, planWith({}), planAnew);
 }
 
 /** The fixes that run against a clock, without reading the cluster. Null when there are none. */
@@ -61,7 +80,7 @@ export async function reviewRepair(
   clusterId: string,
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
-  const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
+  const stamp = makeStamp();
   const urgent = reviewUrgent(context, clusterId, request, stamp);
   return urgent?.plan ?? (await review(context, clusterId, request, stamp)).planWith(request);
 }
@@ -141,7 +160,7 @@ export function startRepair(
       if (plan.protection?.rejoins === false) setResult(describeProtection(plan.protection));
       if (plan.isPartial) {
         setResult(`The repair of ${name} has fixed the selected faults.`);
-        addToResult('Run Repair again for any faults that remain.');
+        addToResult('The Health panel shows any faults that remain.');
       }
       try {
         for (const steps of parts.filter(({ length }) => length > 0)) {
@@ -271,7 +290,7 @@ async function runStep(
   } catch (error) {
     const reason = messageOf(error).replace(/\.?$/, '.');
     throw new Error(
-      `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect, unless they are listed as rolled back. Regenerate the repair plan to continue.`,
+      `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect, unless they are listed as rolled back. The Health panel shows what remains to be done.`,
       { cause: error },
     );
   }

@@ -9,8 +9,9 @@ import { FORMER_NODE, keyOf } from '../../../unit/adopted/former-node.ts';
 import { SimulatedCluster } from '../../../unit/repair/simulated-cluster.ts';
 import { openPage, type OpenPage } from '../../app.ts';
 import { inventedSnapshot, withCapabilities } from '../../invented-clusters.ts';
-import { examined } from '../../invented-checkup.ts';
+import { examined, withRepairOffer } from '../../invented-checkup.ts';
 import { serveInvented } from '../../serve-invented.ts';
+import { repairButtonIn } from '../../repair/repair-button.ts';
 
 const FILE = 'firewall/cluster.fw';
 
@@ -60,7 +61,7 @@ const asked = Promise.withResolvers<string>();
 const cleaned = Promise.withResolvers<string[]>();
 let hasFormerNode = false;
 before(async () => {
-  served = await serveInvented(withStrandedNode());
+  served = await serveInvented(withRepairOffer(withStrandedNode(), 'Update corosync.conf on pve3'));
   served.api.planRepair = async (clusterId) => {
     asked.resolve(clusterId);
     return { ...new SimulatedCluster('proxmox', 3).plan(), id: 'plan' };
@@ -104,7 +105,7 @@ after(async () => {
 });
 
 test('a stranded node has a button that opens the repair', { timeout: 60_000 }, async () => {
-  const button = view.page.getByTestId('finding-stranded').getByRole('button', { name: 'Repair…' });
+  const button = repairButtonIn(view.page.getByTestId('finding-stranded'));
   await button.waitFor();
   await view.screenshot('proxmox-stranded');
   await button.click();
