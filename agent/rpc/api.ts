@@ -36,8 +36,6 @@ import type { MachineLoad } from '../core/tool-output/machine-questions.ts';
 import type { NetworkAddress } from '../os/network-addresses.ts';
 import type { ArmedWatchdog } from '../core/health/cluster/facts.ts';
 import type { SetAsideSummary } from '../core/health/set-aside.ts';
-import type { Finding } from '../core/health/finding.ts';
-import type { NodeFinding } from '../core/health/node/fault.ts';
 import type { HealthProblem } from '../core/health/node/reported.ts';
 import type { RejectedConf } from '../core/health/observation/observation.ts';
 import type { ReportedFinding, StoredFinding } from '../core/health/older-findings.ts';

@@ -5,7 +5,7 @@ import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import { dropping } from '../../node/provoked-faults.ts';
 import type { Proof } from '../proof.ts';
 import { clusterIdOf, finish } from '../through-app.ts';
-import { FAULT_OF_RULE } from '../../../agent/core/health/network/rules.ts';
+import { FAULT_OF_RULE } from '../../../agent/core/health/network/rule-ids.ts';
 
 export async function runNetworkTest({ app }: SbdCluster): Promise<readonly Finding[]> {
   const request = {

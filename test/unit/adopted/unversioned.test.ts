@@ -89,7 +89,7 @@ test('a node with an older config_version is told to get the file, also while sy
   const findCause = (db3: Parameters<typeof facts>[1]) =>
     assess([...members, facts('db3', db3)]).findings.find(({ fault }) => fault === 'stranded');
   for (const db3 of [STOPPED, { quorum: partition([3]) }]) {
-    assert.match(findCause(db3)?.remedy?.text ?? '', /copy \/etc\/corosync\/corosync\.conf from db1 to db3/);
+    assert.match(findCause(db3)?.remedy?.byHand ?? '', /Copy \/etc\/corosync\/corosync\.conf from db1 to db3/);
     assert.match(JSON.stringify(findCause(db3)?.effects), /node-absent/);
   }
   assert.equal(findCause({ ...STOPPED, conf: said(BARE) }), undefined);

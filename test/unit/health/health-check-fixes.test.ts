@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
-import { FAULT_OF_RULE } from '../../../agent/core/health/network/rules.ts';
+import { FAULT_OF_RULE } from '../../../agent/core/health/network/rule-ids.ts';
 import { LOADS_SOFTDOG } from '../../../agent/core/conf/watchdogs/softdog.ts';
 import { checked, type Answers } from './checked-cluster.ts';
 

@@ -4,6 +4,7 @@ import { listed } from '../../conf/named-node.ts';
 import { finding, worstFirst, type Evidence, type Finding, type Severity } from '../finding.ts';
 import type { Cell, ProbeResult, TestedAddress, TestedHosts } from './facts.ts';
 import { placesOf, type PathGroup } from './places.ts';
+import { FAULT_OF_RULE, type NetworkRuleId } from './rule-ids.ts';
 
 /**
  * "The final %loss number should be < 1%", "latencies under 2 milliseconds" (pvecm(1), Network Requirements). With more than
@@ -16,30 +17,6 @@ const MULTICAST_SILENCE_MS = 15_000;
 const MAX_LOSS_FOR_SIZES = 0.3;
 /** Every IPv6 network carries packets of this size, and so does every usable one with IPv4. Bytes. */
 const MIN_MTU = 1280;
-
-/** The entry of the catalogue for each rule. A finding keeps the id of its rule, because programs rely on it. */
-export const FAULT_OF_RULE = {
-  'no-packets': 'link-down',
-  'engine-port': 'link-down',
-  'engine-link': 'link-down',
-  loss: 'retransmits',
-  querier: 'retransmits',
-  multicast: 'retransmits',
-  'too-slow': 'latency',
-  slow: 'latency',
-  peaks: 'latency',
-  subnet: 'latency',
-  'ack-port': 'latency',
-  size: 'mtu',
-  clock: 'clock',
-  storage: 'storage',
-  unresolved: 'ring-name-unresolvable',
-  absent: 'network-untested',
-  'test-port': 'network-untested',
-  unmeasured: 'network-untested',
-  'not-measured': 'network-untested',
-} as const;
-export type NetworkRuleId = keyof typeof FAULT_OF_RULE;
 
 /** An error means that a cluster does not work on this network, or not for long. */
 export interface NetworkFinding extends Finding<NetworkRuleId> {
