@@ -88,6 +88,7 @@ const contents = steady(() => nodes.map(({ label, addresses }) => ({ label, addr
 const linkNumbers = steady(() => links.map(({ link }) => link));
 const litLinks = steady(() => links.flatMap(({ key, link }) => (lit.includes(key) ? link : [])));
 const partitions = steady(() => nodes.map(({ partition }) => partition ?? null));
+const alarmed = steady(() => nodes.flatMap(({ alarm }, place) => (alarm === undefined ? [] : place)));
 const fitting = computed(() =>
   chooseCards(
     contents.value,
@@ -155,6 +156,7 @@ defineExpose({
         :ports="ports"
         :partitions="partitions"
         :lit-links="litLinks"
+        :alarmed="alarmed"
       />
       <div class="center" :style="{ top: `${cards.layout.summaryTop}px`, height: `${summaryHeight}px` }">
         <slot name="center" :is-flat="isEditor" />

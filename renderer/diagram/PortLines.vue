@@ -10,7 +10,7 @@ import type { Port } from './ports.ts';
  * The line from each node to the bar of each link. It is thick while it is active, thin on standby, crossed out where it is down, and
  * gray where nothing says that it works. A dot marks the bar at which it ends.
  */
-const { layout, links, litLinks, partitions, ports } = defineProps<{
+const { alarmed, layout, links, litLinks, partitions, ports } = defineProps<{
   layout: NetworkLayout;
   /** The numbers of the links, in the order of the bars. */
   links: readonly number[];
@@ -18,6 +18,8 @@ const { layout, links, litLinks, partitions, ports } = defineProps<{
   /** By place. */
   partitions: readonly (NodeState['partition'] | null)[];
   litLinks: readonly number[];
+  /** The places of the cards that have the label of an alarm on their lower edge. */
+  alarmed: readonly number[];
 }>();
 
 const traced = computed(() =>
@@ -54,10 +56,17 @@ const areas = computed(() =>
     const signY = tracePort(layout, place, 0)?.signY ?? y;
     // The label of the partition is at the top of a card, where a short line has no room for the sign.
     const coversLabel = !isChip && signY < y && layout.stub < 28;
+    // The cross on a faulty port says more, and the sign would hide it.
+    const hidesPort = broken.value.some((port) => port.place === place);
+    const isLowered = signY > y && alarmed.includes(place);
     return {
+      isSmall: isLowered || layout.portSpacing < 8 || layout.stub < 28,
       isSound: own.isSound,
       box: { x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin, rx: margin + 8 },
-      cut: own.index === 0 || coversLabel ? null : { left: `${x + width / 2}px`, top: `${signY}px` },
+      cut:
+        own.index === 0 || coversLabel || hidesPort
+          ? null
+          : { left: `${x + width / 2}px`, top: `${signY + (isLowered ? 6 : 0)}px` },
     };
   }),
 );
@@ -100,11 +109,11 @@ const areas = computed(() =>
       aria-hidden="true"
     />
   </template>
-  <template v-for="({ cut }, index) in areas" :key="index">
+  <template v-for="({ cut, isSmall }, index) in areas" :key="index">
     <Unlink
       v-if="cut !== null"
       class="sign cut"
-      :class="{ small: layout.portSpacing < 8 || layout.stub < 28 }"
+      :class="{ small: isSmall }"
       :style="cut"
       data-testid="partition-border"
       aria-hidden="true"

@@ -17,7 +17,7 @@ export interface LiveState extends Pick<
 
 /** In the order of the members. */
 export function listLiveStates(cluster: ClusterView): LiveState[] {
-  const { asOfMs, health, islands, members, reportedBy } = cluster;
+  const { asOfMs, health, islands, members } = cluster;
   const partitions = listPartitions(cluster);
   const resets = asOfMs === null && !health.reset?.isUncertain ? (health.reset?.nodes ?? []) : [];
   const copies = health.outages.filter(isDoubleStart).flatMap(({ nodes = [] }) => nodes);

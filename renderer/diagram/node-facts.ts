@@ -54,8 +54,9 @@ export function nodeFacts(
   const describeLinks = (member: ClusterMember): string | null => {
     const isDown = (links: readonly number[], towards = ''): string =>
       sentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
-    const [down, suspect] = [listLinks(member, 'down'), listLinks(member, 'suspect')];
+    const down = listLinks(member, 'down');
     if (down.length > 0) return isDown(down);
+    const suspect = listLinks(member, 'suspect');
     if (suspect.length === 0) return null;
     const peers = cluster.members.filter((peer) =>
       broken.some(

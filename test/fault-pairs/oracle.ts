@@ -51,7 +51,8 @@ export class Truth {
   /** The state after an administrator has fixed exactly the parts that a finding names. */
   follow({ fault, nodes, ports = [] }: Finding): Truth {
     const isFixed = (own: DemoFault): boolean => {
-      if (own.kind === 'cable') return ports.some(({ link, node }) => node === own.node && link === own.link);
+      if (own.kind === 'cable' && ports.length > 0)
+        return ports.some(({ link, node }) => node === own.node && link === own.link);
       if (own.kind === 'key') return fault === 'keys-differ' && nodes.includes(own.node);
       return fault === 'node-absent' && ports.length === 0 && nodes.includes(own.node);
     };

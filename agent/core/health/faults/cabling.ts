@@ -81,7 +81,8 @@ const thinBonds: CablingRule = (nodes) =>
   onCabledNodes(
     inspectBonds(nodes, ({ below }) => {
       const dead = below.filter(({ hasCarrier }) => !hasCarrier).map(({ name }) => name);
-      if (below.length - dead.length >= 2) return null;
+      // Without any working member the link is down, which faults/links.ts reports.
+      if (below.length - dead.length >= 2 || (dead.length > 0 && dead.length === below.length)) return null;
       return dead.length > 0
         ? `has no carrier on ${listed(dead)}`
         : `has ${below.length === 0 ? 'no' : 'only one'} member`;
