@@ -47,7 +47,10 @@ function isWording(place: Located): boolean {
 function isMarker(node: Node, module: Module): boolean {
   if (node.type !== 'Identifier') return false;
   const isImported = findValue({ node, module }).module !== module;
-  return isImported || findReads({ node, module }).some(({ parent }) => parent?.type !== 'BinaryExpression');
+  const isExported = module.variables.get(node)?.defs[0]?.parent?.parent?.type === 'ExportNamedDeclaration';
+  return (
+    isImported || isExported || findReads({ node, module }).some(({ parent }) => parent?.type !== 'BinaryExpression')
+  );
 }
 
 /** Cutting a long text to a limit, splitting it into lines, and replacing white space or the signs of a format. */

@@ -90,6 +90,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
           {
             kind: 'item',
             text: 'Open node page',
+            isNotInPalette: true,
             icon: Gauge,
             run: () => goTo({ screen: 'node', rest: member.name, cluster: host.clusterId }),
           },

@@ -103,9 +103,8 @@ export function presentEntries(): Entry[] {
     ...clusters.flatMap(({ id, name }) => actions(markEntries(id), `cluster:${id}`, name)),
     ...hosts.flatMap((host) => [
       hostEntry(host),
-      // Its node has the entry for the page already.
       ...actions(
-        hostEntries(host).filter((one) => one.kind !== 'item' || one.text !== 'Open node page'),
+        hostEntries(host).filter((entry) => entry.kind !== 'item' || !entry.isNotInPalette),
         `host:${host.id}`,
         host.host.name,
         host.host.address,

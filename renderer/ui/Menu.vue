@@ -16,6 +16,8 @@ export type MenuEntry =
       /** Why it is disabled, and what helps. */
       readonly why?: string;
       readonly chosen?: boolean;
+      /** The palette finds it by another entry already. */
+      readonly isNotInPalette?: true;
       readonly testId?: string;
       run(): void;
     };

@@ -17,13 +17,6 @@ export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string
 export const findGuest = (guests: readonly GuestView[], id: string): GuestView | undefined =>
   guests.find(({ vmid }) => id === `vm:${vmid}` || id === `ct:${vmid}`);
 
-/** The findings know a guest only as `vm:100`, and the diagram shows its name. This gives both: `web (vm:100)`. */
-export const nameGuests = (text: string, guests: readonly GuestView[]): string =>
-  text.replace(/\b(?:vm|ct):\d+\b/g, (id) => {
-    const name = findGuest(guests, id)?.name ?? null;
-    return name === null ? id : `${name} (${id})`;
-  });
-
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
 export const isInHa = (guest: GuestView): boolean => guest.isInHa ?? (guest.haState ?? 'ignored') !== 'ignored';

@@ -37,7 +37,7 @@ async function open(): Promise<void> {
       if (screen.value !== fresh) return;
       // noVNC reports an error when a connection is ended twice.
       screen.value = null;
-      closed.value ??= 'The VNC console is disconnected';
+      closed.value ??= '';
     });
     screen.value = fresh;
   } catch (error) {
@@ -86,7 +86,7 @@ defineExpose({
     ></div>
     <Loading v-if="closed === null && !connected" class="over" text="Connecting to the VNC console" />
     <EmptyState v-if="closed !== null" :icon="MonitorX" title="The VNC console is disconnected">
-      {{ closed === 'The VNC console is disconnected' ? '' : closed }}
+      {{ closed }}
       <template #action>
         <Button :icon="RotateCw" @click="again()">Reconnect</Button>
       </template>

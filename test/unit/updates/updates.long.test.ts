@@ -173,7 +173,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const asked = [{ name: 'pve1', isInRing: true, shell: (script: string) => node.sh(script) }];
     const { repositories: problems = [] } = await askWork(asked, 'pve1', { isProxmox: false, before: 'update' });
     assert.match(
-      problems.join('\n'),
+      problems.map(({ sentence }) => sentence).join('\n'),
       /^apt rejects copy:\S+repository, which changed its 'Label' value from 'Old' to 'Newer'\. If you.*\ncopy:\S+gone failed/,
     );
   });
