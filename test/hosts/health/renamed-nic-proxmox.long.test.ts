@@ -12,7 +12,7 @@ const INTERFACES = '/etc/network/interfaces';
 const USE_BRIDGE = String.raw`set -e
 ifdown net10
 sed -i 's/^auto net10/auto vmbr1/; s/^iface net10 inet static/iface net10 inet manual\n\niface vmbr1 inet static\n\tbridge-ports net10\n\tbridge-stp off\n\tbridge-fd 0/' ${INTERFACES}
-ifup vmbr1`;
+ifup --with-depends vmbr1`;
 
 describe('a bridge without its NIC', { skip: whyNoHosts(), timeout: 600_000 }, () => {
   let hosts: PveHosts;
@@ -22,7 +22,8 @@ describe('a bridge without its NIC', { skip: whyNoHosts(), timeout: 600_000 }, (
     on.cluster.findings.map(({ message, remedy }) => `${message} ${remedy?.text}`).join('\n');
 
   async function waitFor(holds: () => boolean): Promise<void> {
-    assert.ok(await until(() => on.found() !== null && holds(), 60_000, 200), listAdvice());
+    if (await until(() => on.found() !== null && holds(), 60_000, 200)) return;
+    assert.fail(`${listAdvice()}\n${await hosts.run('hp3', `ip address; cat ${INTERFACES}`)}`);
   }
 
   const waitForLinks = (): Promise<void> => waitFor(() => on.ringOf(3) && on.cluster.health.isSound);
@@ -49,6 +50,7 @@ describe('a bridge without its NIC', { skip: whyNoHosts(), timeout: 600_000 }, (
 
   test('a port that is shut down is named as such', async () => {
     await hosts.run('hp3', 'ifdown net10');
+    await waitFor(() => listAdvice().includes('Bring net10 on hp3 up again.'));
     const { commands = [], title } = await diagnose();
     assert.equal(title, 'Link 1: The interface net10 is down on hp3');
     for (const { command, where } of commands) await hosts.run(where, command);
@@ -67,7 +69,7 @@ describe('a bridge without its NIC', { skip: whyNoHosts(), timeout: 600_000 }, (
     // As at a boot, ifup fails for the port, and creates the bridge with its address all the same.
     await hosts.run(
       'hp3',
-      'ifdown vmbr1; ip link set net10 down && ip link set net10 name enp5s0 && { ifup vmbr1 2>&1; :; }',
+      'ifdown vmbr1; ip link set net10 down && ip link set net10 name enp5s0 && { ifup -a 2>&1; :; }',
     );
     await waitFor(() => listAdvice().includes('No NIC is attached to vmbr1 on hp3.'));
     assert.doesNotMatch(listAdvice(), /cable/);

@@ -89,4 +89,5 @@ test('a node that is cut off behind a bridge without a NIC gets no advice on cab
     adviseWith(['UP'], { ifname: 'eno1', flags: ['UP'], master: 'vmbr0' }),
     /^Check the cable .* eno1 on db1/,
   );
+  assert.equal(adviseWith(['UP'], { ifname: 'eno1', flags: [], master: 'vmbr0' }), 'Bring eno1 on db1 up again.');
 });

@@ -1,7 +1,7 @@
 /** The one state of each port: the end of a Corosync link on one node. Pure. */
 import { listDeadNics } from '../link-causes/carrier.ts';
 import type { LinkStatus } from '../observation/engine-status.ts';
-import { findEmptyDevice } from '../topology/cabling.ts';
+import { findEmptyDevice, type Device } from '../topology/cabling.ts';
 import { findCabling } from '../topology/node-cabling.ts';
 import { isOut } from './node-state.ts';
 import type { AssessedNode } from './nodes.ts';
@@ -18,6 +18,8 @@ export interface PortStatus {
   readonly state: PortState;
   /** The interfaces without a carrier that take it down. */
   readonly deadNics?: readonly string[];
+  /** All of these are shut down, so no cable is at fault. */
+  readonly isShutDown?: true;
   /** The bridge or bond that takes it down, because no NIC is attached to it. */
   readonly emptyDevice?: string;
 }
@@ -72,6 +74,16 @@ function readPaths(nodes: readonly AssessedNode[]): Map<number, Paths> {
   return paths;
 }
 
+/** A bridge without a NIC may still have a carrier, so it counts only if its node `lacksPeer`. */
+function findDeviceFault(device: Device, lacksPeer: boolean): Omit<PortStatus, 'link' | 'state'> | undefined {
+  const dead = listDeadNics(device, ({ below }) => below);
+  const deadNics = dead.map(({ name }) => name);
+  if (dead.length > 0 && dead.every(({ isUp }) => isUp === false)) return { deadNics, isShutDown: true };
+  const emptyDevice = dead.length > 0 || lacksPeer ? findEmptyDevice(device)?.name : undefined;
+  if (emptyDevice !== undefined) return { emptyDevice };
+  return dead.length > 0 ? { deadNics } : undefined;
+}
+
 /** By node id, the ports that are not up. */
 export function decidePorts(
   nodes: readonly AssessedNode[],
@@ -90,11 +102,7 @@ export function decidePorts(
         const peers = [...(paths.get(node.nodeId) ?? [])];
         const list = (state: string): number[] => peers.flatMap(([id, links]) => (links.get(link) === state ? id : []));
         const device = cablings.get(node)?.links.find((own) => own.link === link)?.device;
-        const deadNics = device === undefined ? [] : listDeadNics(device, ({ below }) => below).map(({ name }) => name);
-        // Guests give such a bridge a carrier, so the node must also lack a peer.
-        const hasLoss = deadNics.length > 0 || list('down').length > 0 || apart.has(node.nodeId);
-        const emptyDevice = device && hasLoss ? findEmptyDevice(device)?.name : undefined;
-        const fault = emptyDevice === undefined ? deadNics.length > 0 && { deadNics } : { emptyDevice };
+        const fault = device && findDeviceFault(device, list('down').length > 0 || apart.has(node.nodeId));
         return { node, fault, up: list('up'), down: list('down') };
       });
     const states = locateFaults(

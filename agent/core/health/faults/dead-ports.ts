@@ -56,13 +56,16 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
     const device = findStatus(cluster, port)?.emptyDevice;
     return device === undefined ? [] : { ...port, device };
   });
-  const cabled = ports.filter((port) => findStatus(cluster, port)?.emptyDevice === undefined);
+  const shut = ports.filter((port) => findStatus(cluster, port)?.isShutDown === true);
+  const cabled = ports.filter((port) => !shut.includes(port) && findStatus(cluster, port)?.emptyDevice === undefined);
+  const shutNics = shut.map((port) => `${listed(listNics(cluster, port))} on ${port.node}`);
   const isOneNode = ports.length > 1 && ports.every(({ node }) => node === ports[0]?.node);
   const unplugged = cabled.filter((port) => listNics(cluster, port).length > 0);
   const devices = listed([...new Set(empty.map(({ device, node }) => `${device} on ${node}`))]);
   const advice = [
     empty.length > 0 &&
       `No NIC is attached to ${devices}. Compare the ports in the network configuration with "ip link": a NIC may have a new name.`,
+    shut.length > 0 && `Bring ${listed([...new Set(shutNics)])} up again.`,
     cabled.length > 0 &&
       (unplugged.length === cabled.length
         ? `Check the cable and the switch port of ${namePorts(cluster, cabled)}.`
@@ -78,6 +81,10 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
       ...empty.map(({ device, link, node }) => ({
         node,
         text: `No NIC is attached to ${device}, which link ${link} uses.`,
+      })),
+      ...shut.map((port) => ({
+        node: port.node,
+        text: `"ip link" does not show the flag UP for ${listed(listNics(cluster, port))}, which link ${port.link} uses.`,
       })),
       ...unplugged.map((port) => ({
         node: port.node,

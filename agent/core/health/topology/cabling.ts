@@ -18,6 +18,8 @@ export interface Device {
    */
   readonly kind: 'bridge' | 'vlan' | 'bond' | 'nic' | 'mesh' | 'other';
   readonly hasCarrier: boolean;
+  /** False for an interface that is shut down, as by ifdown. Otherwise missing. */
+  readonly isUp?: false;
   readonly vlanId?: number | undefined;
   readonly bond?:
     | { readonly mode: string; readonly lacpRate: string | null; readonly activeMember: string | null }

@@ -126,7 +126,8 @@ export function readNetwork(answers: Answers, addresses: readonly string[]): Net
   const read = (name: string): string | null => textOf(answers, `network-${name}`);
   const linesOf = (name: string): string[] => (read(name) ?? '').split('\n').filter((line) => line.trim() !== '');
   const nics = linesOf('nics').flatMap((line) => {
-    const [, name, parent = null, flags = ''] = /^\d+: ([^:@]+)(?:@([^:]+))?\S* <([^>]*)>/.exec(line) ?? [];
+    const [, name, parent = null, flags = ''] =
+      /^\d+: ([^:@]+)(?:@(?!if\d+:|NONE:)([^:]+))?\S* <([^>]*)>/.exec(line) ?? [];
     const has = (flag: string): boolean => flags.split(',').includes(flag);
     const state = {
       isUp: has('UP'),

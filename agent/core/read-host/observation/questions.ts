@@ -2,7 +2,7 @@
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
 import { HOLD_FILE } from '../../health/observation/hold.ts';
 import { hasAgent } from '../../health/observation/host-state.ts';
-import type { Observation } from '../../health/observation/observation.ts';
+import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import { hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../tool-output/machine-questions.ts';
 import { formatContainerEvents, VM_PROCESSES_SHELL } from '../../tool-output/proxmox-guests.ts';
@@ -117,6 +117,13 @@ const software = (name: string, command: string, seconds = 15): ObservationQuest
   isExpensive: true,
 });
 
+/** The interfaces may have been read in the middle of a change, and a link that stays down gives no further sign. */
+function cablingInterval({ engine }: Observation): number {
+  const { links = [], members = [], quorum } = valueOf(engine) ?? {};
+  const isMember = (id: number): boolean => members.some(({ nodeId, state }) => nodeId === id && state === 'member');
+  return quorum?.quorate === false || links.some(({ peer, state }) => state === 'down' && isMember(peer)) ? 30 : 120;
+}
+
 /** The membership comes first, because it is the most urgent. /etc/pve comes last, because it may hang. */
 export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'running', command: PROCESSES, after: ['services', 'ring', 'pmxcfs'] },
@@ -143,7 +150,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   // A new corosync.conf may come with new addresses, and without a new ring.
   { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring', 'files'], everyS: 30 },
   // A link that fails is a sign, but a bond that loses a member is none.
-  { name: 'cabling', command: CABLING_SHELL, after: ['ring'], everyS: 120, seconds: 8, isExpensive: true },
+  { name: 'cabling', command: CABLING_SHELL, after: ['ring'], everyS: cablingInterval, seconds: 8, isExpensive: true },
   { name: 'units', command: UNIT_STATES, after: ['services'], seconds: 15, isExpensive: true },
   { name: 'sbd', command: SBD_SHELL, after: ['services', 'files'] },
   { name: 'sbd-details', command: SBD_DETAILS, after: ['services', 'files'], seconds: 15, isExpensive: true },

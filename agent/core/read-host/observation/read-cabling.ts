@@ -121,6 +121,7 @@ export function readCabling(output: string): Cabling {
       name,
       kind,
       hasCarrier: flags.includes('LOWER_UP'),
+      ...(!flags.includes('UP') && { isUp: false }),
       ...(kind === 'vlan' && typeof data['id'] === 'number' && { vlanId: data['id'] }),
       ...(kind === 'bond' && { bond: { mode, lacpRate, activeMember: textOf('active_slave') } }),
       ...(kind === 'nic' && speedMbit !== undefined && speedMbit > 0 && { speedMbit }),
