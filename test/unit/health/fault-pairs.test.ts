@@ -15,8 +15,8 @@ import { listFalseClaims, listPairs, nameFaults, Truth, type DemoFault } from '.
 const NODES = ['pve1', 'pve2', 'pve3'];
 const START_MS = Date.UTC(2026, 0, 1);
 
-/** `observe` lets this many seconds pass, and reads the hosts that are on. */
-function watchModel() {
+/** `observe` lets this many seconds pass, and reads the hosts that are on. `edit` adds a fault that the model lacks. */
+function watchModel(edit: (observation: Observation) => Observation = (observation) => observation) {
   const model = new SimulatedCluster(START_MS);
   const fleet = emptyClusters();
   const last = new Map<string, Observation>();
@@ -28,7 +28,7 @@ function watchModel() {
       if (isOn) {
         const answer = prepareAnswers(model, server);
         const answers = new Map([...CLOCK_QUESTIONS, ...QUESTIONS].map(({ name: id }) => [id, answer(id)]));
-        last.set(name, readObservation(answers, model.nowMs, last.get(name) ?? null));
+        last.set(name, edit(readObservation(answers, model.nowMs, last.get(name) ?? null)));
       }
       const lost = { kind: 'unreachable', reason: 'no route', sinceMs: START_MS } as const;
       const connection = isOn ? ({ kind: 'connected', sudo: false } as const) : lost;
@@ -100,6 +100,27 @@ test('a wrong key leads the alarm, also beside a dead link of another node', () 
   provoke({ kind: 'cable', node: 'pve1', link: 1 });
   provoke({ kind: 'key', node: 'pve3' });
   assert.match(observe(5).health.headline, /^pve3 has a different cluster key .* pve3 will be reset/);
+});
+
+test('lost messages lead the alarm, and not the dead spare link of another node', () => {
+  const retransmits = [0, 5, 10].map((atS) => ({ atS, count: 20 * atS }));
+  const { observe, provoke } = watchModel(({ statistics, ...rest }) => ({
+    ...rest,
+    statistics:
+      statistics.state === 'known'
+        ? { ...statistics, value: { ...statistics.value, retransmits, linksInUse: [0] } }
+        : statistics,
+  }));
+  provoke({ kind: 'cable', node: 'pve2', link: 1 });
+  const { causes, headline } = observe(5).health;
+  assert.match(headline, /^The cluster keeps retransmitting messages/);
+  assert.deepEqual(
+    causes.slice(0, 2).map(({ fault, impact, links }) => [fault, impact, links]),
+    [
+      ['retransmits', 'service', [0]],
+      ['link-down', 'redundancy', [1]],
+    ],
+  );
 });
 
 test('the last node is told that only quorum averts its reset, and when forcing it is safe', () => {

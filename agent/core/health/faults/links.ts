@@ -139,6 +139,20 @@ function findLinksDown(facts: Facts): Occurrence[] {
   });
 }
 
+function findRetransmits(hosts: readonly HostFacts[]): Occurrence[] {
+  const readings = hosts.map(({ name, observation }) => ({
+    name,
+    series: [valueOf(observation.statistics)?.retransmits ?? [], valueOf(observation.retransmits) ?? []],
+  }));
+  const links = [...new Set(hosts.flatMap(({ observation }) => valueOf(observation.statistics)?.linksInUse ?? []))];
+  const isArmed = hosts.some(({ observation }) => valueOf(observation.proxmoxHa)?.isWatchdogArmed === true);
+  const detail = [
+    ...(links.length === 1 ? [`They travel on link ${links.join()}.`] : []),
+    ...(isArmed ? ['A watchdog resets each node whose HA cannot renew its lock for a minute.'] : []),
+  ].join(' ');
+  return manyRetransmits(readings).map((found) => ({ ...found, detail, links }));
+}
+
 function findFlaps(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
   const ends = hosts.flatMap(({ name, nodeId, observation }) => {
     const log = valueOf(observation.engineLog);
@@ -233,17 +247,14 @@ export const LINK_FAULTS: readonly Fault[] = [
     ...LINK,
     id: 'retransmits',
     healthCheck: 'too',
+    // Messages are delivered in order, so one that never arrives blocks all writes, also that of HA's lock.
+    impact: 'service',
+    explains: ['watchdog-stalled', 'lrm-dead', 'tree-stale', 'tree-hangs'],
     explanation: 'All nodes are online, but the cluster keeps losing its messages.',
     fixSummary:
       "A link is losing packets, possibly only large ones. Run the [network test](network.md#network-test), and compare the MTU of the link's interfaces and switch ports.",
     fix: 'remedy',
-    find: (hosts) =>
-      manyRetransmits(
-        hosts.map(({ name, observation }) => ({
-          name,
-          series: [valueOf(observation.statistics)?.retransmits ?? [], valueOf(observation.retransmits) ?? []],
-        })),
-      ),
+    find: findRetransmits,
   },
   {
     ...LINK,
