@@ -22,7 +22,7 @@ import Name from '../ui/Name.vue';
 import NameWithState from '../ui/NameWithState.vue';
 import { count, momentWords } from '../words/time.ts';
 import { useHaState } from './ha-state.ts';
-import { FENCING_EFFECTS, haVerdict } from './ha-verdict.ts';
+import { FENCING_EFFECTS, haVerdict, listSwitchedOff } from './ha-verdict.ts';
 import { hasError, isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
@@ -53,7 +53,9 @@ const rules = computed(() =>
   }),
 );
 const lacking = computed(() => state.value?.checks.filter((check) => check.state !== 'pass') ?? []);
-const verdict = computed(() => (state.value === null ? null : haVerdict(state.value, cluster.health.haGaps)));
+const verdict = computed(() =>
+  state.value === null ? null : haVerdict(state.value, cluster.health.haGaps, listSwitchedOff(cluster.health.checks)),
+);
 /** An installed Pacemaker that nobody has set up is no fault. */
 const isStopped = computed(() => state.value?.pacemaker === 'stopped' && state.value.isSetUp !== false);
 const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'Proxmox VE HA' };

@@ -1,4 +1,5 @@
 /** Says in one sentence whether HA protects what it manages. Pure. */
+import type { Check } from '../../agent/core/health/checks/answers.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
 import type { HaView } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
@@ -15,13 +16,19 @@ export const FENCING_EFFECTS = {
   devices: 'A fence device powers off an unresponsive node. The other nodes then take over its resources.',
 };
 
+export const listSwitchedOff = (checks: readonly Check[]): string[] =>
+  (checks.find(({ id }) => id === 'workloads')?.results ?? []).flatMap(({ answer, subjects }) =>
+    answer === 'off' ? subjects : [],
+  );
+
 /**
  * The worst fact wins. Null in maintenance mode without a fault, which has a banner of its own. `gaps`: those of the verdict on the
- * cluster.
+ * cluster. `off`: the resources that are kept stopped on purpose, such as by a ticket or by a disabled resource that they need.
  */
 export function haVerdict(
   { checks, fencing, isPaused, isQuorate, nodes, resources }: HaView,
   gaps: readonly Finding[] = [],
+  off: readonly string[] = [],
 ): HaVerdict | null {
   const namesIn = (wanted: string): string =>
     nodes.flatMap(({ name, state }) => (state === wanted ? name : [])).join(', ');
@@ -49,7 +56,9 @@ export function haVerdict(
     };
   const gap = gaps.find(({ id }) => id !== 'ha-paused');
   if (gap !== undefined) return { tone: 'warn', text: gap.message };
-  const wanted = resources.filter(({ isWanted }) => isWanted);
+  const wanted = resources.filter(
+    ({ id, isWanted, name, state }) => isWanted && !(state === 'stopped' && (off.includes(id) || off.includes(name))),
+  );
   const waiting = wanted.filter(({ doubt, state }) => state !== 'running' || doubt !== undefined);
   if (waiting.length > 0)
     return { tone: 'quiet', text: `HA is waiting for ${count(waiting.length, 'resource')} to start.` };

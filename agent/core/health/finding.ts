@@ -92,7 +92,8 @@ export interface Port {
  * `twice`: it runs on several nodes. `promoted-twice`: several nodes have its promoted instance.
  * `down`: it should run, and does not. `awaits-fencing`: HA starts it only after a node is fenced.
  * `frozen`: HA does not recover it. `not-promoted`: it runs, but no instance has the promoted role. `failing`: it has failed, and a
- * node may still run it. `unprotected`: it runs, but would not be recovered after a node failure.
+ * node may still run it. `unmonitored`: HA has lost contact with its node, where it may still run.
+ * `unprotected`: it runs, but would not be recovered after a node failure.
  */
 export const FATES = [
   'twice',
@@ -102,6 +103,7 @@ export const FATES = [
   'frozen',
   'not-promoted',
   'failing',
+  'unmonitored',
   'unprotected',
 ] as const;
 export type Fate = (typeof FATES)[number];

@@ -25,6 +25,7 @@ const FATES: readonly Outage['fate'][] = [
   'down',
   'not-promoted',
   'failing',
+  'unmonitored',
 ];
 
 /** Each workload once, with the worst fate that a finding gives it. */

@@ -92,9 +92,11 @@ export const hasWorkloads = (assessment: Assessment): boolean =>
 
 /** The report names the workloads itself, so the reason leaves out a lead that says the same. */
 function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'reason'> {
-  const { cause, detail, fix, lead, quote, remedy } = found;
+  const { cause, detail, fault, fix, lead, quote, remedy } = found;
+  // The detail of an HA guest tells its cause again, as a sequel to the lead.
+  const isRestated = fault === 'guest-down' && cause !== undefined;
   const said = quote && `${quote.tool} on ${quote.node} reports: "${quote.text}"`;
-  const reason = [...new Set([cause ?? lead, detail, said])].filter(Boolean).join(' ');
+  const reason = [...new Set([cause ?? lead, isRestated ? undefined : detail, said])].filter(Boolean).join(' ');
   if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
   if (!isRepairable(found)) return { reason, nextStep: remedyText(remedy) || WATCH_HEALTH };
   const repair = fix === 'steps' ? 'Repair offers the steps.' : 'Run Repair.';
@@ -114,14 +116,12 @@ function describeStandstill({ allFindings }: Assessment): Pick<MissingWorkloads,
 /** The workloads that HA answers for: those that it cannot start, and those that it is starting. */
 function findReported({ now }: WorkloadScene): MissingWorkloads[] {
   const results = resultsOf(now);
-  const isWorkload = (name: string): boolean => !now.nodes.some((node) => node.name === name);
-  const outages = results.flatMap(({ finding, subjects }) => {
+  const outages = results.flatMap(({ finding }) => {
     if (finding?.impact !== 'service') return [];
     const root = now.allFindings.find((found) => withEffects(found).map(findingKey).includes(findingKey(finding)));
     return {
       root: root ?? finding,
-      ids:
-        finding.workloads?.flatMap(({ fate, id }) => (fate === 'unprotected' ? [] : id)) ?? subjects.filter(isWorkload),
+      ids: finding.workloads?.flatMap(({ fate, id }) => (fate === 'unprotected' ? [] : id)) ?? [],
     };
   });
   return [

@@ -114,6 +114,13 @@ export function readConstraints(cib: Element): Constraints {
   const configuration = childOf(cib, 'configuration');
   const section = childOf(configuration, 'constraints');
   const locations = childrenOf(section, 'rsc_location');
+  const permanent = new Set(
+    childrenOf(childOf(configuration, 'nodes'), 'node').flatMap((node) =>
+      allIn(node, 'nvpair').map((pair) => valueOf(pair, 'name')),
+    ),
+  );
+  const isLasting = (location: Element): boolean =>
+    isConditional(location) && listAttributes(location).every((name) => permanent.has(name));
   return {
     dependencies: childrenOf(section, 'rsc_order', 'rsc_colocation').flatMap(readDependencies),
     tickets: childrenOf(section, 'rsc_ticket').flatMap((constraint) =>
@@ -129,6 +136,7 @@ export function readConstraints(cib: Element): Constraints {
     }),
     conditional: locations.filter(isConditional).flatMap(listIds),
     timed: locations.filter(isTimed).flatMap(listIds),
+    lasting: locations.filter(isLasting).flatMap(listIds),
     fencingLevels: childrenOf(childOf(configuration, 'fencing-topology'), 'fencing-level').map((level) => ({
       target: valueOf(level, 'target'),
       pattern: valueOf(level, 'target-pattern'),

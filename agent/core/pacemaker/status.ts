@@ -19,7 +19,12 @@ export function readSummary(text: string) {
     nodeId: valueOf(node, 'type') === 'remote' ? null : Number(valueOf(node, 'id')) || null,
   }));
   // Nothing is monitored on these nodes, so crm_mon shows what ran there last.
-  const unmonitored = nodes.flatMap(({ name, state }) => (state === 'pending' || state === 'unclean' ? name : []));
+  const remotes = childrenOf(childOf(root, 'nodes'), 'node').flatMap((node) =>
+    valueOf(node, 'type') === 'remote' && !node.hasAttribute('id_as_resource') ? valueOf(node, 'name') : [],
+  );
+  const unmonitored = nodes.flatMap(({ name, state }) =>
+    state === 'pending' || state === 'unclean' || (state === 'offline' && remotes.includes(name)) ? name : [],
+  );
   const failures = failuresIn(childOf(root, 'failures'));
   return {
     root,
@@ -68,11 +73,13 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
     ...(fenced.length > 0 && { fenced }),
     ...(beingFenced.length > 0 && { beingFenced }),
     ...readStatusDetails(root),
-    failedActions: failures.map(({ failure: { node, operation, reason }, resource }) => ({
+    failedActions: failures.map(({ failure: { atMs, node, operation, reason }, isExitReason, resource }) => ({
       resource,
       node,
       operation,
       reason,
+      ...(isExitReason && { isExitReason }),
+      ...(atMs !== null && { atMs }),
     })),
     // Pacemaker retries at once, so the newest event of such a node is often a pending one.
     unfenced: names.filter((name) => hasFailed(resets, name)),
@@ -106,6 +113,13 @@ function readStatusDetails(root: Element): StatusDetails {
     if (valueOf(node, 'standby_onfail') === 'true') return [[valueOf(node, 'name'), 'on-fail']];
     return valueOf(node, 'health') === 'red' ? [[valueOf(node, 'name'), 'unhealthy']] : [];
   });
+  // The newest event comes first. The exit reason of an older one is not that of the present failure.
+  const failed = childrenOf(childOf(root, 'fence_history'), 'fence_event').filter(
+    (event) => valueOf(event, 'status') === 'failed',
+  );
+  const lastFailures = [...Map.groupBy(failed, (event) => valueOf(event, 'target')).values()].flatMap((events) =>
+    events.slice(0, 1),
+  );
   return {
     bans: childrenOf(childOf(root, 'bans'), 'ban').map((ban) => ({
       id: valueOf(ban, 'id'),
@@ -122,11 +136,7 @@ function readStatusDetails(root: Element): StatusDetails {
       .filter((ticket) => valueOf(ticket, 'status') === 'granted' && valueOf(ticket, 'standby') !== 'true')
       .map(idOf),
     containers: byNode(childrenOf(childOf(root, 'nodes'), 'node'), 'name', 'id_as_resource'),
-    fencingErrors: byNode(
-      childrenOf(childOf(root, 'fence_history'), 'fence_event').toReversed(),
-      'target',
-      'exit-reason',
-    ),
+    fencingErrors: byNode(lastFailures, 'target', 'exit-reason'),
     ...(options !== null && valueOf(options, 'stop-all-resources') === 'true' && { stopsAll: true }),
     ...(options !== null && valueOf(options, 'symmetric-cluster') === 'false' && { isOptIn: true }),
   };
@@ -265,7 +275,9 @@ function timeOf(text: string): number | null {
 const newestFirst = (one: { atMs: number | null }, other: { atMs: number | null }): number =>
   (other.atMs ?? Infinity) - (one.atMs ?? Infinity) || 0;
 
-function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
+function failuresIn(
+  list: Element | null,
+): { readonly resource: string; readonly isExitReason: boolean; readonly failure: HaFailure }[] {
   return childrenOf(list, 'failure')
     .map((element) => {
       // vm-100_migrate_to_0
@@ -275,7 +287,10 @@ function failuresIn(list: Element | null): { readonly resource: string; readonly
         ) ?? [];
       const reason = valueOf(element, 'exitreason') || valueOf(element, 'exitstatus');
       const atMs = timeOf(valueOf(element, 'last-rc-change'));
-      return { resource, failure: { node: valueOf(element, 'node'), operation, reason, atMs } };
+      // After a timeout or an error of its own, Pacemaker sets the exit reason itself.
+      const isExitReason =
+        valueOf(element, 'exitreason') !== '' && /^(complete|done)$/i.test(valueOf(element, 'status'));
+      return { resource, isExitReason, failure: { node: valueOf(element, 'node'), operation, reason, atMs } };
     })
     .sort((one, other) => newestFirst(one.failure, other.failure));
 }

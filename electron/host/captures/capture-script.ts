@@ -98,7 +98,7 @@ const INTRODUCTION = `#!/bin/sh
 # and on a pcs cluster one request to pcsd on each node.
 # On Proxmox VE it also logs in to two other nodes by SSH, as a migration does, and runs "true" there.
 # The output is plain text. It has names, addresses, corosync.conf, resource names, firewall rules and the last log lines of the cluster services
-# and of the tasks of failed HA guests.
+# and of the tasks of failed HA guests, and what the agents of failed Pacemaker resources and fence devices have logged.
 # It has no keys and no passwords: see hide_secrets. Do not edit it, because Ringmaster offers no repair for a changed capture.`;
 
 /** The order is that of the live app, where a question that hangs in /etc/pve must not disturb the observation. */

@@ -344,7 +344,7 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       `crm_resource -r app --meta -p ${name} -v ${value} >/dev/null`;
     assert.match(
       await afterFailure(''),
-      /^info past-failures: app has failed once on db1\. The monitor of app on db1 failed: [^,]*$/,
+      /^info past-failures: app has failed once on db1\. The monitor of app on db1 failed[^,]*$/,
     );
     assert.match(
       await afterFailure('', setMeta('migration-threshold', '1')),
@@ -456,6 +456,6 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       later: 'for node in db1 db2 db3; do settle --op-inject edge_start_0@$node=1; done',
     });
     assert.match(listFaults(cluster).join('\n'), /^error remote-node-lost: The remote node edge is offline[^\n]*$/);
-    assert.match(cluster.verdict.headline, /^The remote node edge is offline.* worker is down/);
+    assert.match(cluster.verdict.headline, /^Pacemaker has no connection to the remote node edge\. worker is down/);
   });
 });

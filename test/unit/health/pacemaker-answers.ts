@@ -1,8 +1,16 @@
 /** Assesses the recorded cluster "payroll" with the answers of a Pacemaker. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { assessCluster, type Assessment } from '../../../agent/core/health/cluster/assess.ts';
 import type { CheckId } from '../../../agent/core/health/finding.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
+
+/** The nodes were recorded as hp1 to hp3, and get the names of the cluster "payroll". */
+export function load(state: string): Record<string, string> {
+  const text = readFileSync(join(import.meta.dirname, '../../fixtures/pacemaker/states', `${state}.json`), 'utf8');
+  return JSON.parse(text.replaceAll(/hp(\d)/g, 'db$1')) as Record<string, string>;
+}
 
 /** `answers`: the output for each question, which all three nodes give. */
 export function assessAnswers(answers: Readonly<Record<string, string>>): Assessment {

@@ -1,19 +1,11 @@
 /** The checks on answers that a pcs cluster has given, and when the costly questions are asked. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
 import { readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
-import { answerOf, assessAnswers, listFaults } from './pacemaker-answers.ts';
-
-/** The nodes were recorded as hp1 to hp3, and get the names of the cluster "payroll". */
-function load(state: string): Record<string, string> {
-  const text = readFileSync(join(import.meta.dirname, '../../fixtures/pacemaker/states', `${state}.json`), 'utf8');
-  return JSON.parse(text.replaceAll(/hp(\d)/g, 'db$1')) as Record<string, string>;
-}
+import { answerOf, assessAnswers, listFaults, load } from './pacemaker-answers.ts';
 
 const PCS = { 'tool-signs': 'pcs\npcs-known-hosts\n' };
 
@@ -43,7 +35,12 @@ test('a confirmation by hand does not count as a fence device that works', () =>
 
 test('a failed stop quotes its exit reason, and pcsd is checked beside it', () => {
   const [stop = '', ...others] = listFaults(assessAnswers({ ...load('failed-stop'), ...PCS }));
-  assert.match(stop, /^error stop-failed: app is blocked: .* The stop of app on db\d failed: device is busy\.$/);
+  assert.match(stop, /^error stop-failed: app is blocked: .* The stop of app on db\d failed\.$/);
+  assert.deepEqual(assessAnswers(load('failed-stop')).findings[0]?.quote, {
+    node: 'db2',
+    tool: 'Dummy',
+    text: 'device is busy',
+  });
   assert.ok(
     others.includes('warning pcsd-unreachable: pcs cannot reach pcsd on db3, so it cannot change the cluster.'),
   );

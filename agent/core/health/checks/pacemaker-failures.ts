@@ -35,7 +35,7 @@ export function findExcludedNodes(cluster: PacemakerCluster): Finding[] {
     return reportFault(pacemakerFault('node-excluded'), {
       message: `${summary}, because ${reason}.`,
       detail: attributes.join(' '),
-      ...citeFailure(failures[0]),
+      ...citeFailure(cluster, failures),
       summary,
       nodes: [node],
       evidence: quoteFailures(cluster, failures),
@@ -60,7 +60,7 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
     const summary = `${id} has failed on ${listSome(failedOn)}`;
     return reportFault(HA_FAILED, {
       message: `${summary}, and Pacemaker does not recover it, because it is unmanaged.`,
-      ...citeFailure(failures[0]),
+      ...citeFailure(cluster, failures),
       workloads: withFate([id], 'failing'),
       summary,
       severity: 'warning',
@@ -102,7 +102,7 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
     const rest = barred.length > 0 ? ', so Pacemaker does not start it there again' : '';
     return reportFault(pacemakerFault('past-failures'), {
       message: `${summary}${rest}.`,
-      ...citeFailure(failures[0]),
+      ...citeFailure(cluster, failures),
       summary,
       ...(barred.length === 0 && times < REPEATED && { severity: 'info' }),
       subjects: [id],

@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
 import { isOrAre } from '../../counted.ts';
+import { quoteFencing } from '../pacemaker/agent-words.ts';
 import { listLevels } from '../pacemaker/fencing-levels.ts';
 import { isOptedIn } from '../pacemaker/why-stopped.ts';
 import { isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
@@ -122,6 +123,18 @@ function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFail
   return remedy.steps === undefined ? (coverByDevices(cluster, nodes) ?? remedy) : remedy;
 }
 
+/** The fencer gives an exit reason only where no agent has run to its end, so the journal would then have an older failure. */
+function citeFencing(cluster: PacemakerCluster, nodes: readonly string[]): Pick<Finding, 'quote'> {
+  const { fencingErrors, dc } = cluster.status;
+  const [said] = nodes.flatMap((node) => {
+    const text = fencingErrors?.[node];
+    return text === undefined
+      ? (quoteFencing(cluster, node) ?? [])
+      : { node: cluster.nameOf(dc ?? ''), tool: 'pacemaker-fenced', text };
+  });
+  return said === undefined ? {} : { quote: said };
+}
+
 /** `waiting`: the resources that are down until `awaited` are fenced. */
 export function reportUnclean(
   cluster: PacemakerCluster,
@@ -139,10 +152,13 @@ export function reportUnclean(
   const stops = (status.failedActions ?? []).filter(
     ({ node, operation }) => operation === 'stop' && nodes.includes(node),
   );
-  const errors = failed.map((node) => ({
-    node: nameOf(node),
-    text: `Failed fencing action: ${status.fencingErrors?.[node] ?? 'Pacemaker gives no reason'}`,
-  }));
+  const errors = failed.map((node) => {
+    const reason = status.fencingErrors?.[node];
+    return {
+      node: nameOf(node),
+      text: reason === undefined ? 'The fencing history ends with a failure.' : `Failed fencing action: ${reason}`,
+    };
+  });
   const unpromoted = idsOf(waiting.filter((workload) => workload.nodes.length > 0));
   const stopped = idsOf(waiting.filter((workload) => workload.nodes.length === 0));
   const down = Object.entries({ down: stopped, 'not promoted': unpromoted })
@@ -157,7 +173,8 @@ export function reportUnclean(
   return [
     reportFault(pacemakerFault(failed.length > 0 ? 'fencing-failed' : 'awaiting-fencing'), {
       message: failed.length > 0 ? failure : `${summary}.`,
-      ...citeFailure(stops[0]),
+      ...citeFailure(cluster, stops),
+      ...citeFencing(cluster, failed),
       ...(waiting.length > 0 && {
         cause: failed.length > 0 ? `${summary}.` : `${names} ${isOrAre(nodes)} not fenced yet.`,
       }),
@@ -237,7 +254,7 @@ function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
   return [
     reportFault(pacemakerFault('fence-device-failed'), {
       message: `${summary}.`,
-      ...citeFailure(failures[0]),
+      ...citeFailure(cluster, failures),
       summary,
       evidence: quoteFailures(cluster, failures),
       remedy: { text, command: SHOW_STATUS, steps: cleanUp(cluster, ids, 'stonith') },
@@ -264,6 +281,7 @@ function findPastFailures(cluster: PacemakerCluster): Finding[] {
     reportFault(pacemakerFault('last-fencing-failed'), {
       message: `The last attempt to fence ${listed(names)} failed.`,
       nodes: names.map(nameOf),
+      ...citeFencing(cluster, names),
       evidence: names.map((node) => ({
         node: nameOf(node),
         text: status.fencingErrors?.[node] ?? 'The fencing history ends with a failure.',

@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { diagnoseIn, type Diagnosis, type Obstacle } from '../pacemaker/why-stopped.ts';
 import {
   applyTransition,
+  isNodeMonitor,
   isService,
   willServe,
   withGuestNodes,
@@ -117,6 +118,7 @@ export function checkRecovery(cluster: PacemakerCluster): (CheckResult | Finding
   const running = workloads.filter(
     (workload) =>
       isService(workload) &&
+      !isNodeMonitor(workload) &&
       workload.isWanted &&
       workload.isManaged &&
       isServing(workload, workload) &&

@@ -5,16 +5,24 @@ import {
   diagnoseIn,
   isOptedIn,
   isSwitchedOff,
+  listPreferredNodes,
   type Diagnose,
   type Diagnosis,
   type Scene,
 } from '../pacemaker/why-stopped.ts';
 import { ofResources } from '../pacemaker/lookup.ts';
-import { applyTransition, isService, willServe, withCibId, type Workload } from '../pacemaker/workloads.ts';
+import {
+  applyTransition,
+  isNodeMonitor,
+  isService,
+  willServe,
+  withCibId,
+  type Workload,
+} from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
-import type { Finding } from '../finding.ts';
+import { withFate, type Finding } from '../finding.ts';
 import { answerFor, type CheckResult } from './answers.ts';
 import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
 import { reportUnclean } from './pacemaker-fencing.ts';
@@ -38,13 +46,16 @@ import {
 export const isServing = ({ needsPromotion }: Workload, place: Pick<Workload, 'nodes' | 'promotedOn'>): boolean =>
   (needsPromotion ? place.promotedOn : place.nodes).length > 0;
 
+const isConnecting = ({ purpose, state }: Workload): boolean => purpose === 'connection' && state === 'starting';
+
 export const describeScene = ({ cib, forecast, status, workloads }: PacemakerCluster): Scene => ({
   status,
   workloads,
   constraints: cib?.constraints,
   failedProbes: forecast?.failedProbes,
   lost: [],
-  placeOf: (workload) => workload,
+  // crm_mon lists the node of a connection as soon as Pacemaker tries it.
+  placeOf: (workload) => (isConnecting(workload) ? { nodes: [], promotedOn: [] } : workload),
 });
 
 const isChanging = ({ state }: Workload): boolean => state === 'starting' || state === 'stopping' || state === 'moving';
@@ -75,14 +86,13 @@ type Explanation = Omit<Occurrence, 'message'> & { readonly fault: Fault; readon
 function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation {
   const failures = listFailures(cluster, root.ids);
   const stop = failures.find(({ operation }) => operation === 'stop');
-  const [failure = failures[0]] = stop === undefined ? [] : [stop];
   const fix = { command: SHOW_STATUS, steps: cleanUp(cluster, [root.cibId]) };
   const evidence = quoteFailures(cluster, failures);
   if (stop === undefined)
     return {
       fault: HA_FAILED,
       clause: `${root.id} has failed, and Pacemaker is blocked from recovering it`,
-      ...citeFailure(failure),
+      ...citeFailure(cluster, failures),
       evidence,
       remedy: {
         ...fix,
@@ -93,7 +103,7 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
   return {
     fault: pacemakerFault('stop-failed'),
     clause: `${root.id} failed to stop on ${stop.node}, so Pacemaker starts it nowhere else`,
-    ...citeFailure(failure),
+    ...citeFailure(cluster, [stop]),
     evidence,
     remedy: {
       ...fix,
@@ -107,7 +117,6 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
 function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagnosis, known: string): Explanation {
   const { forecast, nameOf, status } = cluster;
   const failures = listFailures(cluster, root.ids);
-  const [failure] = failures;
   const scores = forecast?.refused[root.cibId];
   const said = [
     ...(forecast === null ? [] : applyTransition(root, forecast.next).reasons).map(
@@ -119,11 +128,11 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
     ...quoteFailures(cluster, failures),
     ...said.map((text) => ({ node: nameOf(status.dc ?? ''), text: `crm_simulate on ${root.id}: ${text}.` })),
   ];
-  if (failure !== undefined || root.state === 'failed') {
+  if (failures.length > 0 || root.state === 'failed') {
     return {
       fault: HA_FAILED,
       clause: `${root.id} has failed`,
-      ...citeFailure(failure),
+      ...citeFailure(cluster, failures),
       evidence,
       remedy: retryResource(cluster, root.cibId),
     };
@@ -154,6 +163,14 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
   };
 }
 
+/** Nothing is wrong with the resource, but every node is offline or in standby. */
+const lacksNodes = ({ lacksPromotion, reason }: Diagnosis): boolean =>
+  !lacksPromotion &&
+  reason.kind === 'placement' &&
+  reason.isComplete &&
+  reason.obstacles.length > 0 &&
+  reason.obstacles.every(({ kind }) => kind === 'unavailable');
+
 function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
   const { reason, root } = diagnosis;
   if (root.state === 'blocked') return explainBlocked(cluster, root);
@@ -162,12 +179,14 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
   if (!isComplete || obstacles.length === 0) return explainOther(cluster, diagnosis, describeObstacles(obstacles));
   const main = findMainObstacle(obstacles);
   const clause = describeObstacles(obstacles);
-  const [failure] = main === 'fail-count' ? listFailures(cluster, root.ids) : [];
+  const failures = main === 'fail-count' ? listFailures(cluster, root.ids) : [];
   return {
     fault: pacemakerFault(main === 'fail-count' ? main : main === 'ban' ? 'resource-banned' : 'no-eligible-node'),
     clause,
-    cause: `No node can ${diagnosis.lacksPromotion ? 'promote' : 'run'} ${root.id}: ${clause}.`,
-    ...citeFailure(failure),
+    ...(!lacksNodes(diagnosis) && {
+      cause: `No node can ${diagnosis.lacksPromotion ? 'promote' : 'run'} ${root.id}: ${clause}.`,
+    }),
+    ...citeFailure(cluster, failures),
     evidence: quoteObstacles(cluster, obstacles),
     remedy: removeObstacles(cluster, obstacles),
   };
@@ -175,13 +194,16 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
 
 interface Outage extends Diagnosis {
   readonly workload: Workload;
+  /** It waits for a remote node, although nothing keeps it off the other nodes. */
+  readonly hasOtherNodes?: true;
 }
 
 function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Outage[]): Finding[] {
   const { clause, fault, ...details } = explain(cluster, first);
   const { lacksPromotion, root } = first;
   const subjects = distinct(all.map(({ workload }) => workload.id));
-  const dependents = subjects.filter((id) => id !== root.id);
+  // Without a node, none of them waits for another.
+  const dependents = lacksNodes(first) ? [] : subjects.filter((id) => id !== root.id);
   const summary =
     root.state === 'blocked'
       ? `${listSome(subjects)} ${isOrAre(subjects)} blocked`
@@ -195,7 +217,7 @@ function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Ou
     message: clause === null ? `${summary} on any online node.` : `${summary}: ${clause}.`,
     summary,
     subjects,
-    resource: root.id,
+    ...(!lacksNodes(first) && { resource: root.id }),
     workloads,
   });
   if (dependents.length === 0) return [found];
@@ -227,7 +249,7 @@ function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Findin
   return [
     reportFault(pacemakerFault('clone-instance-failed'), {
       message: `${summary}, and Pacemaker does not start it there again.`,
-      ...citeFailure(failures[0]),
+      ...citeFailure(cluster, failures),
       summary,
       subjects: [clone.id],
       evidence: quoteFailures(cluster, failures),
@@ -241,20 +263,27 @@ function findLostRemoteNodes(cluster: PacemakerCluster, diagnose: Diagnose): Fin
   const { awaitsForecast, status, workloads } = cluster;
   return status.nodes.flatMap(({ name, nodeId, state }) => {
     const [connection] = withCibId(workloads, [name]);
-    if (nodeId !== null || connection === undefined || (state !== 'offline' && state !== 'unclean')) return [];
-    const [container] = withCibId(workloads, [status.containers?.[name] ?? []].flat());
+    if (nodeId !== null || connection === undefined) return [];
     const failures = listFailures(cluster, connection.ids);
+    // While Pacemaker tries to reconnect, crm_mon may call the node online and its resources started.
+    const isRetrying = failures.length > 0 && (isConnecting(connection) || connection.state === 'failed');
+    if (state !== 'offline' && state !== 'unclean' && !isRetrying) return [];
+    const [container] = withCibId(workloads, [status.containers?.[name] ?? []].flat());
     const isStarting =
       isChanging(connection) ||
       (awaitsForecast && !cluster.wasReported(name, 'remote-node-lost')) ||
       describeStart(cluster, connection) !== null;
-    const isExpected = container?.nodes.length === 0 || isSwitchedOff(diagnose(connection).reason);
+    const isConnected = connection.nodes.length > 0 && !isConnecting(connection);
+    const isOff = isConnected ? !connection.isWanted : isSwitchedOff(diagnose(connection).reason);
+    const isExpected = container?.nodes.length === 0 || isOff;
     if (isExpected || (failures.length === 0 && isStarting)) return [];
-    const summary = `The ${container === undefined ? 'remote' : 'guest'} node ${name} is offline`;
+    const node = `${container === undefined ? 'remote' : 'guest'} node ${name}`;
+    const summary = `The ${node} is offline`;
     return reportFault(pacemakerFault('remote-node-lost'), {
-      message: `${summary}: Pacemaker has no connection to it.`,
-      ...citeFailure(failures[0]),
+      message: `${summary}: Pacemaker has ${isConnecting(connection) ? 'no connection to it, and is trying again' : 'no connection to it'}.`,
+      ...citeFailure(cluster, failures),
       summary,
+      cause: `Pacemaker has no connection to the ${node}.`,
       nodes: [name],
       subjects: [name],
       evidence: quoteFailures(cluster, failures),
@@ -311,9 +340,36 @@ export function mergeResults(results: readonly CheckResult[]): CheckResult[] {
   );
 }
 
+/** While Pacemaker tries to reconnect, it keeps a stopped resource for the remote node that it has chosen, or that the resource prefers. */
+function findAwaitedConnection(
+  { cib, forecast, workloads }: PacemakerCluster,
+  { reason, root }: Diagnosis,
+  unreached: readonly string[],
+): Workload | undefined {
+  if (unreached.length === 0 || reason.kind !== 'placement' || reason.isComplete || root.state !== 'stopped')
+    return undefined;
+  const planned = forecast?.isCurrent === true ? applyTransition(root, forecast.next).startedOn : [];
+  const wanted = planned.length > 0 ? planned : listPreferredNodes(cib?.constraints, root.ids);
+  return withCibId(
+    workloads,
+    wanted.filter((node) => unreached.includes(node)),
+  ).find(isConnecting);
+}
+
+const listLastNodes = ({ lostOn = [], nodes }: Workload): string[] => [...nodes, ...lostOn];
+
 export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)[] {
   const { awaitsForecast, status, workloads } = cluster;
   const diagnose = diagnoseIn(describeScene(cluster));
+  const lostRemotes = findLostRemoteNodes(cluster, diagnose);
+  // An unclean node has a finding of its own, and a guest node stops with its VM.
+  const unreached = lostRemotes
+    .flatMap(({ nodes }) => nodes)
+    .filter(
+      (node) =>
+        !status.containers?.[node] && !status.nodes.some(({ name, state }) => name === node && state === 'unclean'),
+    );
+  const unmonitored: Workload[] = [];
   const outages: Outage[] = [];
   const starting: Workload[] = [];
   const answer = (workload: Workload): CheckResult[] => {
@@ -323,6 +379,11 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       starting.push(workload);
       return say('unknown', message);
     };
+    const places = workload.needsPromotion ? workload.promotedOn : listLastNodes(workload);
+    if (workload.isWanted && places.length > 0 && places.every((node) => unreached.includes(node))) {
+      unmonitored.push(workload);
+      return [];
+    }
     // crm_mon lists the node of a resource as soon as its start begins.
     if (workload.state === 'starting' && !workload.isClone && workload.nodes.length > 0)
       return sayStarting(`Pacemaker is starting it on ${listed(workload.nodes)}.`);
@@ -334,7 +395,14 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       : diagnose(workload);
     const { reason, root } = diagnosis;
     if (root.state !== 'blocked' && isSwitchedOff(reason)) return say('off', describeOff(diagnosis, workload));
+    if (isNodeMonitor(workload) && (lacksNodes(diagnosis) || reason.kind === 'fencing'))
+      return say('off', 'It only monitors the nodes, and none is available.');
     if (status.stopsAll === true && !isBlocked) return say('off', 'stop-all-resources is set.');
+    const awaited = isBlocked ? undefined : findAwaitedConnection(cluster, diagnosis, unreached);
+    if (awaited !== undefined) {
+      outages.push({ ...diagnosis, root: awaited, workload, hasOtherNodes: true });
+      return [];
+    }
     const start = describeStart(cluster, workload);
     if (start !== null && !isBlocked) return sayStarting(start);
     const isAwaited =
@@ -351,7 +419,6 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     reason.kind === 'fencing' ? { nodes: reason.nodes, workload } : [],
   );
   const others = outages.filter(({ reason }) => reason.kind !== 'fencing');
-  const lostRemotes = findLostRemoteNodes(cluster, diagnose);
   const isRemoteLost = ({ root }: Outage): boolean => lostRemotes.some(({ nodes }) => nodes.includes(root.id));
   const stranded = others.filter(isRemoteLost);
   return [
@@ -365,27 +432,40 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     ...[
       ...Map.groupBy(
         others.filter((outage) => !isRemoteLost(outage)),
-        ({ root }) => root,
+        (outage) => (lacksNodes(outage) ? null : outage.root),
       ).values(),
     ].flatMap((same) => same.slice(0, 1).flatMap((first) => reportOutage(cluster, first, same))),
-    ...lostRemotes.map((found) => withStranded(found, stranded)),
+    ...lostRemotes.map((found) => withUnmonitored(withStranded(found, stranded), unmonitored)),
     ...services
       .filter((clone) => clone.isClone && isServing(clone, clone))
       .flatMap((clone) => findFailedInstances(cluster, clone)),
   ];
 }
 
-/** Adds the resources that can run only on the lost remote node. */
+/** Adds the resources that were running on the lost remote node. Nobody knows whether they still are. */
+function withUnmonitored(lost: Finding, all: readonly Workload[]): Finding {
+  const subjects = idsOf(all.filter((workload) => listLastNodes(workload).some((node) => lost.nodes.includes(node))));
+  if (subjects.length === 0) return lost;
+  const summary = `${listSome(subjects)} may be down`;
+  const message = `${summary}: Pacemaker cannot monitor ${subjects.length === 1 ? 'it' : 'them'} on ${listed(lost.nodes)}.`;
+  const workloads = withFate(subjects, 'unmonitored', lost.nodes);
+  const effect = reportFault(HA_NOT_RUNNING, { message, cause: lost.cause ?? lost.lead, summary, subjects, workloads });
+  return { ...lost, workloads: [...(lost.workloads ?? []), ...workloads], effects: [...(lost.effects ?? []), effect] };
+}
+
+/** Adds the stopped resources that wait for the lost remote node. */
 function withStranded(lost: Finding, outages: readonly Outage[]): Finding {
-  const stranded = outages.flatMap(({ root, workload }) => (lost.nodes.includes(root.id) ? workload : []));
+  const own = outages.filter(({ root }) => lost.nodes.includes(root.id));
+  const stranded = own.map(({ workload }) => workload);
   if (stranded.length === 0) return lost;
   const subjects = idsOf(stranded);
   const summary = describeDown(subjects);
-  const message = `${summary}, because ${listed(lost.nodes)} is offline and no other node is allowed.`;
+  const choice = own.some(({ hasOtherNodes }) => hasOtherNodes) ? 'Pacemaker waits for it' : 'no other node is allowed';
+  const message = `${summary}, because ${listed(lost.nodes)} is offline and ${choice}.`;
   const workloads = stranded.map(toOutage);
   const effect = reportFault(pacemakerFault('no-eligible-node'), {
     message,
-    cause: lost.lead,
+    cause: lost.cause ?? lost.lead,
     summary,
     subjects,
     workloads,

@@ -2,9 +2,10 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
+import { quoteAction } from '../pacemaker/agent-words.ts';
 import { ofResources } from '../pacemaker/lookup.ts';
 import { OBSTACLES, OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
-import { isService, referredToBy, type Workload } from '../pacemaker/workloads.ts';
+import { isNodeMonitor, isService, referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { withFate, type Evidence, type Finding, type WorkloadFate } from '../finding.ts';
 import type { FailedAction } from '../observation/observation.ts';
@@ -29,7 +30,10 @@ export const toOutage = ({ id, nodes, state }: Workload): WorkloadFate => ({
 
 /** The services among these that run now. */
 export const listUnprotected = (workloads: readonly Workload[]): WorkloadFate[] =>
-  withFate(idsOf(workloads.filter((workload) => isService(workload) && workload.nodes.length > 0)), 'unprotected');
+  withFate(
+    idsOf(workloads.filter((workload) => isService(workload) && !isNodeMonitor(workload) && workload.nodes.length > 0)),
+    'unprotected',
+  );
 
 const NODE_STATES: Readonly<Record<string, string>> = {
   standby: 'in standby',
@@ -85,12 +89,35 @@ export const quoteFailures = ({ nameOf }: PacemakerCluster, failures: readonly F
     text: `Failed action: ${resource} ${operation}: ${reason}`,
   }));
 
-const describeFailure = ({ node, operation, reason, resource }: FailedAction): string =>
-  `The ${operation} of ${resource} on ${node} failed: ${reason.replace(/\.?$/, '.')}`;
+/** Pacemaker's words for any failure. */
+const SAYS_NOTHING = /^(error|error occurred|unknown error|failed)$/i;
 
-/** The fields of a finding that tell of this failure. */
-export const citeFailure = (failure: FailedAction | undefined): Pick<Finding, 'detail'> =>
-  failure === undefined ? {} : { detail: describeFailure(failure) };
+/** The fields of a finding that tell of the first of these failures. If the same has failed on several nodes, any may have the quote. */
+export function citeFailure(
+  cluster: PacemakerCluster,
+  failures: readonly FailedAction[],
+): Pick<Finding, 'detail' | 'quote'> {
+  const [first] = failures;
+  if (first === undefined) return {};
+  const alike = failures
+    .filter(
+      ({ operation, reason, resource }) =>
+        resource === first.resource && operation === first.operation && reason === first.reason,
+    )
+    .map((failure) => ({ ...failure, said: quoteAction(cluster, failure) }));
+  const { node, operation, reason, resource, said } = alike.find((failure) => failure.said) ?? {
+    ...first,
+    said: undefined,
+  };
+  const failed = `The ${operation} of ${resource} on ${node} failed`;
+  return {
+    detail:
+      said !== undefined && (said.text === reason || SAYS_NOTHING.test(reason))
+        ? `${failed}.`
+        : `${failed}: ${reason.replace(/\.?$/, '.')}`,
+    ...(said && { quote: said }),
+  };
+}
 
 /** Says which log has more than the exit reason of the newest failure. It begins with a space, and is empty without a failure. */
 export function pointToLog(cluster: PacemakerCluster, ids: readonly string[]): string {

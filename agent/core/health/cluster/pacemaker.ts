@@ -3,7 +3,7 @@ import type { Finding } from '../finding.ts';
 import { lookUpBy } from '../pacemaker/lookup.ts';
 import { listWorkloads, type Workload } from '../pacemaker/workloads.ts';
 import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
-import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
+import type { FailureLog, SchedulerForecast } from '../observation/pacemaker-facts.ts';
 import type { Facts } from './facts.ts';
 import { isAgentCluster } from './hosts.ts';
 import { findPacemakerStatus } from './workloads.ts';
@@ -19,6 +19,8 @@ export interface PacemakerCluster {
   readonly awaitsForecast: boolean;
   /** The status is known to have been the same for this long. */
   readonly unchangedMs: number;
+  /** `host` is our name of the node that has the journal. */
+  readonly failureLogs: readonly { readonly host: string; readonly log: FailureLog }[];
   readonly usesPcs: boolean;
   /** Our agent drives this Pacemaker, and has its own pages for its guests. */
   readonly isOurs: boolean;
@@ -99,6 +101,10 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     forecast,
     awaitsForecast: forecast?.isCurrent !== true && observations.some(isYoung),
     unchangedMs: newest.confirmedMs - newest.sinceMs,
+    failureLogs: nodes.flatMap(({ host, name }) => {
+      const log = host?.isLive === true ? valueOf(host.observation.failureLog) : null;
+      return log === null ? [] : { host: name, log };
+    }),
     isOurs: isAgentCluster(facts),
     usesPcs: observations.some(({ software }) => valueOf(software)?.toolSigns.includes('pcs')),
     wasReported: (resource, ...ids) =>

@@ -15,7 +15,7 @@ import type { Cabling } from '../topology/cabling.ts';
 import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Hold } from './hold.ts';
-import type { Constraints, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type { Constraints, FailureLog, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
 import type { OnDemandValues } from './on-demand.ts';
 import type { OutcomeValues } from './outcomes.ts';
@@ -95,6 +95,10 @@ export interface FailedAction {
   readonly node: string;
   readonly operation: string;
   readonly reason: string;
+  /** The agent has ended by itself, and `reason` is its exit reason. */
+  readonly isExitReason?: true;
+  /** The start of the action, on the clock of its node. */
+  readonly atMs?: number;
 }
 
 export interface PacemakerStatus extends StatusDetails {
@@ -271,6 +275,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly pacemaker: Fact<PacemakerStatus>;
   readonly scheduler?: Fact<SchedulerForecast>;
   readonly pcsd?: Fact<PcsdStates>;
+  /** It is read only while Pacemaker lists a failure, so it may be older than the status. */
+  readonly failureLog?: Fact<FailureLog>;
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
   /** Only a shell collects these two. */
   readonly sbdDetails?: Fact<SbdDetails>;

@@ -79,6 +79,8 @@ export interface Constraints {
   readonly conditional: readonly string[];
   /** The ids among them that depend only on the time, without the bans that have a lifetime. */
   readonly timed?: readonly string[];
+  /** The ids among them that test no transient node attribute, so that they hold while a node is offline too. */
+  readonly lasting?: readonly string[];
   /** `target` is a name, and `pattern` a regular expression. A level for a node attribute has neither. */
   readonly fencingLevels: readonly {
     readonly target: string;
@@ -111,6 +113,25 @@ export interface FailedProbe {
   readonly resource: string;
   readonly node: string;
   readonly reason: string;
+}
+
+/** A line that an agent has written. The journal does not always name the program. */
+export interface AgentLine {
+  readonly tool?: string;
+  readonly text: string;
+}
+
+/** The last failure of each action in the journal of one host. `atS`: its end, in seconds since 1970. */
+export interface FailureLog {
+  readonly actions: readonly {
+    readonly resource: string;
+    readonly operation: string;
+    readonly node: string;
+    readonly atS: number;
+    readonly line: AgentLine;
+  }[];
+  /** The last attempt to fence each node. It has no line if it has worked, or if the agent said nothing. */
+  readonly fencings: readonly { readonly target: string; readonly atS: number; readonly line: AgentLine | null }[];
 }
 
 export interface SchedulerForecast {

@@ -83,6 +83,9 @@ export const isOptedIn = (
   constraints === undefined ||
   allowing(constraints.allowed, [...ids, '']).some(({ node: own }) => (own ?? node) === node);
 
+export const listPreferredNodes = (constraints: Constraints | undefined, ids: readonly string[]): string[] =>
+  allowing(constraints?.allowed, ids).flatMap(({ node }) => node ?? []);
+
 export const OPT_IN = 'symmetric-cluster=false';
 
 const among = lookUpBy((id: string) => id);
@@ -144,8 +147,16 @@ function findObstacle(
 ): Obstacle | undefined {
   const { excluded, nodes } = scene.status;
   const state = excluded?.[node] ?? nodes.find(({ name }) => name === node)?.state ?? 'offline';
+  // A node loses its transient attributes, such as that of ping, when it stops its resources. The rule then only repeats its state.
+  const isEffect = ({ detail, kind }: Obstacle): boolean =>
+    kind === 'condition' &&
+    state !== 'online' &&
+    state !== 'maintenance' &&
+    among(scene.constraints?.lasting, [detail]).length + among(scene.constraints?.timed, [detail]).length === 0;
   const all: Obstacle[] = [
-    ...partners.flatMap((partner) => findOwnObstacles(scene, partner, node, isPromotion && partner === workload)),
+    ...partners
+      .flatMap((partner) => findOwnObstacles(scene, partner, node, isPromotion && partner === workload))
+      .filter((obstacle) => !isEffect(obstacle)),
     ...partners.flatMap((partner) => findAvoided(scene, partner, node, isPromotion && partner === workload)),
     ...(state === 'online' ? [] : [{ kind: 'unavailable', node, resource: workload.cibId, detail: state } as const]),
   ];

@@ -55,6 +55,12 @@ export function listWorkloads({ resources }: PacemakerStatus): Workload[] {
 export const isService = ({ isFenceDevice, purpose }: PacemakerResource): boolean =>
   !isFenceDevice && purpose !== 'connection';
 
+const NODE_MONITORS = /^ocf:[^:]+:(pingd?|ethmonitor|ifspeed|SysInfo|Health(CPU|IOWait|SMART))$/;
+
+/** It only measures its own node, and sets an attribute for the location rules of the services. */
+export const isNodeMonitor = ({ agent = '', isClone }: PacemakerResource): boolean =>
+  isClone && NODE_MONITORS.test(agent);
+
 /** These nodes, and the guest nodes that run on them. */
 export function withGuestNodes({ containers = {}, resources }: PacemakerStatus, nodes: readonly string[]): string[] {
   const isHosted = (container: string): boolean =>

@@ -64,6 +64,8 @@ function describeFate(outages: readonly Outage[], faulty?: string): string {
       return `${are} frozen.`;
     case 'not-promoted':
       return `${are} not promoted.`;
+    case 'unmonitored':
+      return `${listNames(ids)} may be down.`;
     case 'failing':
       return `${listNames(ids)} ${ids.length === 1 ? 'has' : 'have'} failed.`;
     default:

@@ -1,10 +1,11 @@
-/** The two costly questions about Pacemaker, and when each is worth its cost. Pure. */
+/** The costly questions about Pacemaker, and when each is worth its cost. Pure. */
 import { runsPacemaker } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import type { PcsdStates } from '../../health/observation/pacemaker-settings.ts';
 import { NO_FILE, textOf, type Answer, type Question } from '../../tool-output/sections.ts';
 import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
+import { FAILURE_LOG_SHELL } from './failure-log.ts';
 
 interface Schedule {
   readonly answers: ReadonlyMap<string, Answer & { readonly atMs?: number }>;
@@ -106,6 +107,23 @@ function isPcsdDue({ answers, last, nowMs }: Schedule): boolean {
   return nowMs - (answers.get('pcsd')?.atMs ?? -Infinity) >= (hasFault ? 60_000 : 240_000);
 }
 
+/**
+ * The journal is read only while Pacemaker lists a failure that this node may have logged. That of a remote node is logged by the node
+ * that connects to it. The status does not show each new attempt to fence a node.
+ */
+function isFailureLogDue({ answers, last, nowMs }: Schedule): boolean {
+  if (last?.pacemaker.state !== 'known') return false;
+  const { sinceMs, value: status } = last.pacemaker;
+  const localNode = valueOf(last.engine)?.localNode;
+  const near = status.nodes.flatMap(({ name, nodeId }) => (nodeId === null || nodeId === localNode ? name : []));
+  const { confirmedByHand = [], failedActions = [], unfenced = [] } = status;
+  if (unfenced.length + confirmedByHand.length === 0 && !failedActions.some(({ node }) => near.includes(node)))
+    return false;
+  const askedMs = answers.get('failure-log')?.atMs ?? -Infinity;
+  const isRetrying = status.nodes.some(({ state }) => state === 'unclean');
+  return nowMs - askedMs >= (askedMs <= sinceMs ? 5000 : isRetrying ? 30_000 : 600_000);
+}
+
 export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
   readonly after: readonly [];
   readonly needs: 'pacemaker';
@@ -119,4 +137,13 @@ export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
     isDue: isSchedulerDue,
   },
   { name: 'pcsd', command: ASK_PCSD, seconds: 20, after: [], needs: 'pacemaker', isDue: isPcsdDue },
+  // The capture filters the sections whose names end in "log" once more.
+  {
+    name: 'failure-log',
+    command: FAILURE_LOG_SHELL,
+    seconds: 25,
+    after: [],
+    needs: 'pacemaker',
+    isDue: isFailureLogDue,
+  },
 ];

@@ -32,6 +32,7 @@ import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
 import { readAgentGuests } from './agent-guests.ts';
+import { readFailureLog } from './failure-log.ts';
 import { readPcsdStates } from './pacemaker-questions.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
@@ -127,6 +128,7 @@ export function readObservation(
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),
     pcsd: read.fact('pcsd', readPcsdStates),
+    failureLog: read.fact('failure-log', readFailureLog),
     ...readOutcomes(read, previous === null),
   };
   const installation = read.fact('installation', readInstallation);

@@ -44,7 +44,8 @@ async function review({ checkups, fleet }: Readers, clusterId: string, request: 
   const findings = refuseWhileAlive(listCandidates(evidence), evidence, logins);
   const cluster = fleet.cluster(clusterId);
   const directory = `${BACKUP_DIRECTORY}/${stamp}-repair`;
-  const sources = { findings: allFindings, news: checkups.stateOf(cluster).last?.news ?? [], logins };
+  const news = refuseWhileAlive(checkups.stateOf(cluster).last?.news ?? [], evidence, logins);
+  const sources = { findings: allFindings, news, logins };
   const complete = (planned: RepairPlan, choices: RepairRequest): ReviewedRepair => {
     const plan = withAssessedCauses(withFixes(planned, sources, choices, evidence), findings, evidence);
     return { ...plan, id: `${stamp}-${digestCommands(plan)}` };

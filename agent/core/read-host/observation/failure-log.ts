@@ -1,0 +1,116 @@
+/** Reads from the journal what a resource agent, a fence agent or a systemd unit said when Pacemaker's action on it failed. Pure. */
+import type { AgentLine, FailureLog } from '../../health/observation/pacemaker-facts.ts';
+import { withoutSecrets } from '../../incidents/lines/secrets.ts';
+import { CRM_MON } from '../../pacemaker/scheduler.ts';
+import { quote } from '../../shell-word.ts';
+import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
+import { NO_FILE } from '../../tool-output/sections.ts';
+import { visibleText } from '../../visible-text.ts';
+
+const OF_ACTIONS = String.raw`\)\[[0-9]+\]: ERROR: |controld\[.*(Result of|local execution of) [a-z_]+ operation for |controld\[.*@[^ ]+ output \[`;
+const OF_FENCER = String.raw`fenced\[.*(\] stderr: \[|Operation .[a-z]+. \[[0-9]+\] )`;
+
+/** Prints the id and the unit of each systemd resource whose start has failed. */
+// shellcheck skip: This is an awk program.
+const FAILED_UNITS = String.raw`$2 ~ /^op_key=".*_start_0"$/ { failed[substr($2, 9, length($2) - 17)] }
+$1 == "<resource" && sub(/^resource_agent="(systemd|service):/, "", $3) { unit[substr($2, 5, length($2) - 5)] = substr($3, 1, length($3) - 1) }
+END { for (id in unit) if ((id in failed) && ++count <= 4) print id, unit[id] }`;
+
+/** Prints the last line that the unit itself wrote before its last failure. */
+// shellcheck skip: This is an awk program.
+const LAST_WORDS = String.raw`$3 != "systemd[1]:" { if (/^[0-9]/) own = $0; next }
+/: Failed with result / { said = own }
+/: (Starting|Failed with result|Deactivated|Stopped) / { own = "" }
+END { if (said != "") print "unit", id, said }`;
+
+/**
+ * A line that may have a secret stays on the host. journald often cannot tell the unit of ocf_log, whose logger has already exited, so
+ * the errors of all daemons are read too. A fencing is retried every second, so it gets its own share of the lines.
+ */
+export const FAILURE_LOG_SHELL = String.raw`{ [ -d /run/systemd/system ] && pidof pacemakerd; } >/dev/null || exit ${NO_FILE}
+monitor=$({ ${CRM_MON}; } 2>/dev/null)
+case $monitor in *'<failure '* | *' status="failed"'*) ;; *) exit 0 ;; esac
+journal() { timeout -k 1 2 journalctl -q -b -o short-unix "$@" 2>/dev/null | grep -aviE '${SECRET_LINES}'; }
+journal -n 5000 _SYSTEMD_UNIT=pacemaker.service + SYSLOG_FACILITY=3 PRIORITY=3 | grep -aE ${quote(`${OF_ACTIONS}|${OF_FENCER}`)} |
+  tac | awk '/fenced\[/ ? ++fencer <= 60 : ++others <= 200' | tac | cut -c 1-400
+printf '%s\n' "$monitor" | awk ${quote(FAILED_UNITS)} | while read -r id unit; do
+  journal -n 60 --unit="$unit" | awk -v id="$id" ${quote(LAST_WORDS)} | cut -c 1-400
+done
+exit 0`;
+
+const LINE = /^(?:unit (\S+) )?(\d+)\.\d+ \S+ (\S+?)\[\d+\]: +(.*\S)/gm;
+const IS_FINE = /^(?:\d+ \()?(?:ok|promoted|master|cancelled)\b/i;
+/** The fence agents end each error with empty lines and a hint at their usage. */
+const IS_NOISE = /^$|^Please use '-h'|^ocf-exit-reason:/;
+const NAMES_ERROR = /error|failed/i;
+
+/** The last line counts, unless only an earlier one calls itself an error. */
+function choose(earlier: AgentLine | undefined, tool: string | undefined, line: string): AgentLine | undefined {
+  const text = withoutSecrets(visibleText(line.trim()));
+  if (IS_NOISE.test(text) || (NAMES_ERROR.test(earlier?.text ?? '') && !NAMES_ERROR.test(text))) return earlier;
+  return { ...(tool !== undefined && { tool }), text };
+}
+
+type Entry<List extends keyof FailureLog> = Omit<FailureLog[List][number], 'line'> & { line?: AgentLine | undefined };
+
+/** An agent writes before Pacemaker logs the result of its action. Only the output of a resource agent follows that result. */
+class FailureReader {
+  readonly actions = new Map<string, Entry<'actions'>>();
+  readonly fencings = new Map<string, Entry<'fencings'>>();
+  readonly #ofResource = new Map<string, AgentLine | undefined>();
+  readonly #ofPid = new Map<string, AgentLine | undefined>();
+
+  readAgent(program: string, output: string): void {
+    const [, tool, resource] = /^(.+)\((.+?)(?::\d+)?\)$/.exec(program) ?? [];
+    if (resource !== undefined) this.#ofResource.set(resource, choose(undefined, tool, output));
+  }
+
+  readFencer(atS: number, output: string): void {
+    const [, tool, writer, text = ''] = /(\S+)\[(\d+)\] stderr: \[(.*?)\]?$/.exec(output) ?? [];
+    if (writer !== undefined) this.#ofPid.set(writer, choose(this.#ofPid.get(writer), tool, text));
+    const [, pid, device] = /^\w+: Operation '\w+' \[(\d+)\].* (?:using |device ')([^\s']+)/.exec(output) ?? [];
+    if (pid === undefined || device === undefined) return;
+    const line = / returned:? 0\b/.test(output) ? undefined : this.#ofPid.get(pid);
+    const target = / (?:targeting |for host ')([^\s']+)/.exec(output)?.[1];
+    if (target === undefined) this.#ofResource.set(device, line);
+    else this.fencings.set(target, { target, atS, line });
+  }
+
+  readController(atS: number, output: string): void {
+    const [, key, printed = ''] = /^\w+: (\S+) output \[(.*?)\]?$/.exec(output) ?? [];
+    if (key !== undefined) {
+      const action = this.actions.get(key.replace(/_\d+@/, '@'));
+      // Pacemaker 2.1 writes all lines of the output into one.
+      if (action !== undefined && atS - action.atS <= 1 && action.line?.tool === undefined)
+        action.line = printed.split('\\n').reduce((line, text) => choose(line, undefined, text), action.line);
+      return;
+    }
+    const [, verb, resource, node = '', result] =
+      / (\w+) operation for (\S+?)(?::\d+)? on (\S+?)(?:: (.*))?$/.exec(output) ?? [];
+    if (verb === undefined || resource === undefined) return;
+    const line = this.#ofResource.get(resource);
+    this.#ofResource.delete(resource);
+    if (result === undefined || IS_FINE.test(result) || (verb === 'probe' && /not running/i.test(result))) return;
+    const operation = verb === 'probe' ? 'monitor' : verb;
+    this.actions.set(`${resource}_${operation}@${node}`, { resource, operation, node, atS, line });
+  }
+
+  readUnit(id: string, program: string, output: string): void {
+    for (const action of this.actions.values())
+      if (action.resource === id && action.operation === 'start') action.line = choose(undefined, program, output);
+  }
+}
+
+export function readFailureLog(text: string): FailureLog {
+  const reader = new FailureReader();
+  for (const [, id, seconds, program = '', output = ''] of text.matchAll(LINE)) {
+    if (id !== undefined) reader.readUnit(id, program, output);
+    else if (program === 'pacemaker-fenced') reader.readFencer(Number(seconds), output);
+    else if (program === 'pacemaker-controld') reader.readController(Number(seconds), output);
+    else reader.readAgent(program, output);
+  }
+  return {
+    actions: [...reader.actions.values()].flatMap(({ line, ...action }) => (line ? { ...action, line } : [])),
+    fencings: [...reader.fencings.values()].map(({ line = null, ...fencing }) => ({ ...fencing, line })),
+  };
+}
