@@ -138,6 +138,10 @@ export interface NodeReport {
   readonly findings?: readonly ReportedFinding[];
   /** A sentence about the open change of the cluster, of any kind, or null. Missing from older agents and on hosts without an agent. */
   readonly underWay?: string | null;
+  /** A task of this node is restarting its services. */
+  readonly isChanging?: boolean;
+  /** The ids of the nodes that the open change of the cluster adds. */
+  readonly joining?: readonly number[];
   /** The open apply of corosync.conf, or null. */
   readonly apply: OpenApply | null;
   /** The open change of the firewall, or null. Missing from older agents and on hosts without an agent. */

@@ -46,7 +46,7 @@ export function tailEvents(layout: NodeLayout, onEvent: (event: LoggedEvent) => 
   };
 }
 
-function watchFolder(folder: string, onChange: () => void): FSWatcher | null {
+export function watchFolder(folder: string, onChange: () => void): FSWatcher | null {
   try {
     return watch(folder, onChange).on('error', () => undefined);
   } catch {

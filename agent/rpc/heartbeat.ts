@@ -29,9 +29,12 @@ export class Heartbeat {
   }
 
   /** A fault or a running change may end without any notification. */
-  noteReport({ findings = [], underWay = null }: Pick<NodeReport, 'findings' | 'underWay'>, nowMs: number): void {
+  noteReport(
+    { findings = [], isChanging = false, underWay = null }: Pick<NodeReport, 'findings' | 'isChanging' | 'underWay'>,
+    nowMs: number,
+  ): void {
     this.#reportedMs = nowMs;
-    if (findings.length > 0 || underWay !== null) this.#changedMs = nowMs;
+    if (findings.length > 0 || isChanging || underWay !== null) this.#changedMs = nowMs;
   }
 
   isDue(nowMs: number): boolean {

@@ -19,7 +19,8 @@ import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../core/health/node/reported.ts';
 import { STORE_FAILED } from '../core/health/node/store-fault.ts';
 import { presentStatus } from '../inspect/present-status.ts';
-import { changeUnderWay } from '../rollout/store.ts';
+import { isOpen, joiningOf } from '../core/rollout/record.ts';
+import { changeUnderWay, lastRollout } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
 import type { EngineStatus } from '../core/engine/engine.ts';
 import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
@@ -49,11 +50,12 @@ export async function composeReport(
   {
     firewallTrial,
     ...measured
-  }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting'> & { firewallTrial(): FirewallTrial | null },
+  }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting' | 'isChanging'> & { firewallTrial(): FirewallTrial | null },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
   const summaries = isClustered ? readOpenSummaries(node.tree).catch(() => null) : null;
   const setAsideRead = summaries && withDeadline(node.clock, summaries);
+  const joiningRead = isClustered ? withDeadline(node.clock, listJoining(node)) : null;
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,
     isClustered ? withDeadline(node.clock, openFirewallChange(node, firewallTrial())) : null,
@@ -72,6 +74,7 @@ export async function composeReport(
       : null,
   ]);
   const setAside = await setAsideRead;
+  const joining = await joiningRead;
   const told = apply === 'late' ? null : latest;
   const status = node.engine.status();
   const findings = await inspect({ status, services, fileSystem: told });
@@ -102,12 +105,18 @@ export async function composeReport(
     apply: apply === 'late' ? null : apply,
     firewallChange: firewallChange === 'late' ? null : firewallChange,
     underWay: underWay === 'late' ? null : underWay,
+    ...(Array.isArray(joining) && joining.length > 0 && { joining }),
     ...(Array.isArray(standby) && { standby }),
     ...(Array.isArray(setAside) && { setAside }),
     ...(watchdog !== null && watchdog !== 'late' && { watchdog }),
     ...(armed !== null && { armedWatchdog: armed }),
     ...measured,
   };
+}
+
+async function listJoining({ tree }: Pick<Node, 'tree'>): Promise<number[]> {
+  const rollout = await lastRollout(tree).catch(() => null);
+  return isOpen(rollout) ? joiningOf(rollout).map(({ nodeId }) => nodeId) : [];
 }
 
 /** sbd follows Corosync alone: a /etc/pve that refuses writes for its own reasons resets no node. */

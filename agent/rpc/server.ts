@@ -69,8 +69,9 @@ import { withinOr } from '../os/wait.ts';
 import { FOLDER } from '../core/tree/file-calls.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
-import { tailEvents } from './event-tail.ts';
+import { tailEvents, watchFolder } from './event-tail.ts';
 import { Heartbeat } from './heartbeat.ts';
+import { isMarkedAsChanging } from '../node/task-log/change-mark.ts';
 import { composeReport, confFile } from './report.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
@@ -119,6 +120,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       ...(load !== null && { load }),
       ...(counts !== null && { guests: counts }),
       guestsWaiting: guestsWaiting(layout, engine.status()),
+      ...(isMarkedAsChanging(layout, Date.now()) && { isChanging: true }),
       firewallTrial,
     });
   };
@@ -151,6 +153,8 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     lastTurnMs = lastTurnOfPmxcfs(layout);
     if (pace.isDue(monotonicMs()) || lastTurnMs === before) schedule();
   };
+  // The app must know of a restart before the other nodes report it.
+  const markWatcher = watchFolder(layout.run, () => isMarkedAsChanging(layout, Date.now()) && soon());
   let heartbeat = setInterval(beat, REPORT_EVERY_MS - COALESCE_MS);
 
   const watchTree = (): void =>
@@ -373,6 +377,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       clearInterval(heartbeat);
       if (due !== null) clearTimeout(due);
       stopTail();
+      markWatcher?.close();
       tree.close();
       for (const operation of probes.keys()) operations.get(operation)?.abort();
       // When the connection breaks, other procedures continue until they are done or rolled back.

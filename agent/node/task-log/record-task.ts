@@ -7,6 +7,7 @@ import { Cancelled, type Step, type Watcher } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from '../../core/task-log/task.ts';
 import { appendTo, countNewer, readTasks, taskFolder } from '../../os/task-files.ts';
+import { markChange } from './change-mark.ts';
 
 export interface TaskBegun {
   readonly kind: string;
@@ -84,6 +85,7 @@ export function ownTaskLog(
   warn: (message: string) => void,
   login: Login = loginOf(process.pid),
 ): TaskLog {
+  const append = appendTo(taskFolder(layout), warn);
   return taskLog({
     get node() {
       return layout.hostname;
@@ -91,7 +93,10 @@ export function ownTaskLog(
     login,
     process: processMark(process.pid),
     now: Date.now,
-    append: appendTo(taskFolder(layout), warn),
+    append(task) {
+      markChange(layout, task);
+      append(task);
+    },
     read: () => readTasks(taskFolder(layout)),
     newer: () => countNewer(taskFolder(layout)),
   });

@@ -236,6 +236,8 @@ const report = z
     // Without them the app shows `trouble`.
     findings: findings.optional().catch(undefined),
     underWay: sentence.nullable().optional(),
+    isChanging: z.boolean().optional(),
+    joining: z.array(z.number()).max(1_000).optional(),
     apply: z
       .looseObject({
         id: name,

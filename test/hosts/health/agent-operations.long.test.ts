@@ -11,7 +11,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { OperationView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { otherAgent } from '../../node/installation/broken-agent.ts';
-import { appOn, presentAgent } from '../app-on-host.ts';
+import { appOn, connect, installAgent, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import { recordSnapshots } from './snapshot-recorder.ts';
 
@@ -108,3 +108,39 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       );
     });
   });
+
+test('the commands of our agent raise no alarm in an app that watches', { skip: whyNoHosts() }, async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+  const lab = await HostLab.up(3);
+  const app = await appOn(lab, mkdtempSync(join(folder, 'settings-')), await presentAgent());
+  context.after(async () => {
+    app.close();
+    await lab.down();
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  });
+  await installAgentOn(lab);
+  assert.ok(await until(() => app.snapshot().hosts.every(({ agent }) => agent.kind === 'running'), SHOWN_MS, 200));
+  const [first = assert.fail(), ...others] = lab.hosts;
+  const connection = await connect(lab, first);
+  assert.ok(connection.ok);
+  const newer = otherAgent(await presentAgent(), folder);
+
+  const { alarms, setbacks, trace } = await recordSnapshots(
+    () => app.snapshot(),
+    async () => {
+      await first.run(`pvecm create lab --link0 ${first.address}`);
+      for (const host of others) {
+        await lab.allowLogin(host, first);
+        await host.run(`pvecm add ${first.address} --link0 ${host.address}`);
+      }
+      await installAgent(connection.value, newer).finally(() => connection.value.close());
+      await first.run('pvecm upgrade');
+      await sleep(2 * AFTERWARDS_MS);
+    },
+  );
+  assert.deepEqual([...alarms, ...setbacks], [], [...alarms, ...setbacks, ...trace].join('\n'));
+  assert.equal(
+    app.snapshot().clusters[0]?.facts.nodes.some(({ isChanging }) => isChanging),
+    false,
+  );
+});

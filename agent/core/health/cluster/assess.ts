@@ -224,7 +224,7 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     hasReported: host?.isLive === true,
     inStandby,
     ...(member.offMark?.isOff === true && { isOff: true }),
-    ...(entry?.isChanging === true && { isChanging: true }),
+    ...(member.isChanging && { isChanging: true }),
     ...((state === 'absent' || !primary.isLive) &&
       entry !== undefined &&
       (host?.isLive === true || entry.contact === 'connected') && { isOn: true }),

@@ -27,7 +27,7 @@ export interface NodeFacts {
   readonly inStandby?: boolean;
   /** It is off on purpose, and nothing contradicts that (off-nodes.ts). */
   readonly isOff?: boolean;
-  /** The app is changing it, so it may be absent on purpose. */
+  /** The app or a command of our agent is changing it, so it may be absent on purpose. */
   readonly isChanging?: boolean;
   /** It is absent or no node reports, and the app reaches it over SSH. */
   readonly isOn?: boolean;

@@ -73,13 +73,13 @@ export function decideStatus(node: AssessedNode, scene: Scene<Reporter>): NodeSt
     return { state: 'unknown', why: 'No node of the cluster is responding.', ...(isOut(node) && { isOut: true }) };
   const standby = scene.reporters.some(({ observation }) => isProxmox(observation)) ? 'maintenance' : 'standby';
   if (!isOut(node)) {
-    if (entry?.isChanging === true && faults[0]?.part === 'files') return { state: 'changing' };
+    if (node.isChanging && faults[0]?.part === 'files') return { state: 'changing' };
     return { state: inStandby ? standby : 'online' };
   }
   if (offMark?.isOff === true) return { state: 'off', isOut: true };
   const absence = explainAbsence(node, scene);
   const sinceMs = absence.state === 'unknown' ? undefined : findStart(node, scene);
-  const state = entry?.isChanging === true ? 'changing' : inStandby ? standby : absence.state;
+  const state = node.isChanging ? 'changing' : inStandby ? standby : absence.state;
   const responds = node.host?.isLive === true || entry?.contact === 'connected';
   return { ...absence, state, isOut: true, ...(responds && { responds }), ...(sinceMs !== undefined && { sinceMs }) };
 }

@@ -49,6 +49,8 @@ export interface AssessedNode<R extends Reporter = Reporter> extends Omit<Listed
   readonly storeFault?: StoreFault;
   readonly standby: NodeStandby | undefined;
   readonly inStandby: boolean;
+  /** The app or a command of our agent is changing it, so it may be away on purpose. */
+  readonly isChanging?: true;
   /** It is marked as off on purpose. `objection`: why it does not count as off, although it is absent. */
   readonly offMark?: { readonly isOff: boolean; readonly objection: string | null };
 }
@@ -100,6 +102,8 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
     pmxcfs.state === 'known' && pmxcfs.value.offline ? [pmxcfs.value.offline] : [],
   );
   const isDown = primary.isLive && primary.status.state.kind === 'down';
+  // A node that is cut off keeps the record of a join that has long ended.
+  const joining = (primary.isLive ? valueOf(primary.observation.agent)?.joining : undefined) ?? [];
   const isQuorate = primary.status.quorum.quorate;
   const hosts = matchHosts(listed, reporters, { primary });
   return listed.map((named) => {
@@ -134,6 +138,10 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
     const isInRing = state === 'member' && faults[0]?.part !== 'engine';
     const storeFault = isInRing ? findStoreFault({ name, nodeId }, own, primary) : undefined;
     if (storeFault !== undefined && faults[0]?.part !== 'files') faults.unshift(storeFinding(storeFault));
+    const isChanging =
+      entry?.isChanging === true ||
+      joining.includes(nodeId) ||
+      (own !== null && valueOf(own.agent)?.isChanging === true);
     const standby = standbys.find((marked) => marked.nodeId === nodeId);
     return {
       ...node,
@@ -146,6 +154,7 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
       faults,
       ...(storeFault !== undefined && { storeFault }),
       standby,
+      ...(isChanging && { isChanging }),
       // A standby silences the alarm for a node that is away, and that of a rolling update must not hide a crash.
       inStandby:
         (standby !== undefined || entry?.inStandby === true) && !(state === 'absent' && entry?.mustStay === true),

@@ -14,7 +14,7 @@ export const ALL_EFFECTS: readonly ChangeEffect[] = ['files', 'membership', 'ha'
 
 /** Lists the changes that the hosts report, which also run without this app. */
 export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChange[] {
-  const changing = nodes.flatMap(({ entry, name }) => (entry?.isChanging === true ? name : []));
+  const changing = nodes.flatMap(({ isChanging, name }) => (isChanging ? name : []));
   const reported = nodes.flatMap(({ host, name }) =>
     host?.isLive === true
       ? [...ofAgent(host.observation), ...ofTrial(host.observation, nodes), ...ofProxmoxHa(host.observation, name)]
@@ -90,15 +90,15 @@ export function isHaltExpected({ nodes }: Pick<ClusterFacts, 'nodes'>): boolean 
 export const isSilenceExpected = ({ nodes }: Pick<ClusterFacts, 'nodes'>): boolean =>
   nodes.length > 0 && nodes.every(({ isChanging, isOn }) => isChanging && isOn);
 
-/** The app stops and starts the services of a node that it changes. One that was shown as stopped before stays a fault. */
+/** A change stops and starts the services of its node. One that was shown as stopped before stays a fault. */
 export function withoutOwnRestart(
   findings: readonly NodeFinding[],
-  { entry, name }: AssessedNode,
+  { isChanging, name }: AssessedNode,
   shownBefore: Facts['shownBefore'],
 ): readonly NodeFinding[] {
   const isRestart = ({ id }: Pick<Finding, 'id'>): boolean => id === 'stopped' || id === 'starting';
   const wasShown = shownBefore.some((found) => isRestart(found) && found.nodes.includes(name));
-  return entry?.isChanging === true && !wasShown ? findings.filter((found) => !isRestart(found)) : findings;
+  return isChanging && !wasShown ? findings.filter((found) => !isRestart(found)) : findings;
 }
 
 /** `during`: the effects of a change that can cause this finding. */

@@ -19,6 +19,8 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly rejectedConf?: RejectedConf | null;
   readonly hold?: Hold | null;
   readonly underWay?: string | null;
+  readonly isChanging?: boolean;
+  readonly joining?: readonly number[];
   readonly apply?: { readonly version: number; readonly author: string; readonly phase?: string } | null;
   readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
   readonly load?: MachineLoad;
@@ -45,6 +47,8 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     ...(report.rejectedConf && { rejectedConf: report.rejectedConf }),
     fileSystem: fileSystemIn(report.fileSystem),
     underWay: report.underWay ?? trial,
+    ...(report.isChanging === true && { isChanging: true as const }),
+    ...(report.joining !== undefined && { joining: report.joining }),
     ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),
     guestCounts: report.guests ?? null,
     ...(report.setAside !== undefined && { setAside: report.setAside }),

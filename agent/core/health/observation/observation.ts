@@ -185,6 +185,10 @@ export interface AgentFacts {
   readonly underWay: string | null;
   /** That change is being loaded or rolled back, so it may restart services. */
   readonly isLoading?: true;
+  /** A task of this node is restarting its services. */
+  readonly isChanging?: true;
+  /** The ids of the nodes that the open change adds. */
+  readonly joining?: readonly number[];
   /** The number of guests of each node that has some; null when it is unknown. */
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
   /** The merges whose discarded changes are not dismissed. Missing when that is unknown, and from older agents. */
