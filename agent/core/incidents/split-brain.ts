@@ -28,7 +28,8 @@ const findStart = (timeline: Timeline, node: string, fromMs: number, toMs: numbe
 function findView(timeline: Timeline, rings: Rings, node: string, atMs: number): View | undefined {
   const views = (rings.views.get(node) ?? []).filter(({ members }) => members.length > 0);
   const last = lastBefore(views, atMs);
-  const start = findStart(timeline, node, (last?.timeMs ?? -Infinity) + 0.01, atMs);
+  // In a filtered log, only the first ring shows the start.
+  const start = findStart(timeline, node, (last?.timeMs ?? -Infinity) + 0.01, atMs + SETTLE_MS);
   return start === undefined ? last : within(views, start.timeMs, atMs + SPREAD_MS)[0];
 }
 
@@ -45,7 +46,7 @@ function isQuorateFromStart(timeline: Timeline, rings: Rings, view: View): boole
   const isFirst = !within(rings.views.get(node) ?? [], start.timeMs + 0.01, timeMs).some(
     ({ members: ring }) => ring.length > 1,
   );
-  const [first] = timeline.find('quorum', node, start.timeMs, timeMs + SPREAD_MS);
+  const [first] = timeline.find('quorum', node, start.timeMs - SETTLE_MS, timeMs + SPREAD_MS);
   return isFirst && first?.sign.has === true;
 }
 

@@ -140,10 +140,12 @@ describe('a node that has quorum by itself when it starts', () => {
       for (const aloneS of [0.06, 1, 4, 10])
         for (const hasLostQuorum of nodes === 2 ? [false] : [false, true]) {
           const texts = restarted(nodes, aloneS, hasLostQuorum).texts();
+          const log = `pve${nodes}.log`;
           const inSeconds = Object.entries(texts).map(
             ([name, text]) => [name, text.replace(/\.\d{3}Z/g, 'Z')] as const,
           );
-          for (const own of [texts, Object.fromEntries(inSeconds), without(texts, 'pve1.log')])
+          const noStart = { ...texts, [log]: texts[log]?.replace(/.*starting up\n/g, '') ?? '' };
+          for (const own of [texts, noStart, Object.fromEntries(inSeconds), without(texts, 'pve1.log')])
             assert.doesNotMatch(await tell(own), /split brain|expected/, `${nodes} nodes, ${aloneS} s`);
         }
   });
