@@ -42,7 +42,7 @@ const AGENT_TOUR: readonly TourStep[] = [
   {
     step: 'repair',
     title: 'Repair the cluster',
-    how: 'In the Lab menu, give a node a wrong authkey. Then click Repair in the alert.',
+    how: 'In the Lab menu, give a node a wrong authkey. Then click Copy the key in the alarm.',
     screen: 'topology',
   },
 ];

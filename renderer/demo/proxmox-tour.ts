@@ -33,7 +33,7 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
   {
     step: 'repair',
     title: 'Repair the cluster',
-    how: 'In the Lab menu, give a node a wrong authkey. Click Repair.',
+    how: 'In the Lab menu, give a node a wrong authkey. Click Copy the key in the alarm.',
     screen: 'topology',
   },
 ];

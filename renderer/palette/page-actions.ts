@@ -30,7 +30,7 @@ import { LOCAL_FILE } from '../configuration/local-file.ts';
 import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { offerRepair, offerUnseenSplit } from '../stores/repair-offer.ts';
+import { offerRepair, offerSideChoice } from '../stores/repair-offer.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
 import { acceptsChanges } from '../words/procedure-words.ts';
@@ -100,10 +100,10 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     run,
     disabled: disabled || cluster.adopted?.readOnly !== undefined,
   });
-  const [repair, split] = [offerRepair(cluster), offerUnseenSplit(cluster)];
+  const [repair, split] = [offerRepair(cluster), offerSideChoice(cluster)];
   const repairs = [
     ...(repair === null ? [] : [{ ...repair, text: `Repair the cluster: ${lowerFirst(repair.text)}` }]),
-    ...(split === null ? [] : [{ ...split, text: 'Repair a split brain with unreachable nodes…' }]),
+    ...(split === null ? [] : [{ ...split, text: 'Repair a split brain…' }]),
   ].map(({ run, text }): MenuItem => ({ kind: 'item', text, icon: Wrench, run }));
   if (!capabilities.isLive) return repairs;
   const on = (screen: Screen, action: PageAction) => (): void => askPage(screen, action);

@@ -56,7 +56,7 @@ const hasEdit = computed(() => isEdited.value || (hasOwnFile.value && request.va
 
 const tab = ref<'steps' | 'nodes' | 'file'>(opensFile ? 'file' : 'steps');
 const tabs = [
-  { value: 'steps', text: 'Steps', testId: 'repair-steps-tab' },
+  { value: 'steps', text: 'Plan', testId: 'repair-steps-tab' },
   { value: 'nodes', text: 'Nodes', testId: 'repair-nodes-tab' },
   { value: 'file', text: 'Proposed corosync.conf', testId: 'repair-file-tab' },
 ] as const;

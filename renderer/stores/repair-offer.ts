@@ -85,6 +85,6 @@ export const offerRepair = (cluster: ClusterView, found?: Finding): RepairOffer 
     ? toButton(cluster, found === undefined ? findClusterOffer(cluster) : findOffer(cluster, found))
     : null;
 
-/** For nodes that the app cannot reach, and that the administrator knows to have a quorum of their own. */
-export const offerUnseenSplit = (cluster: ClusterView): RepairOffer | null =>
-  canRepair(cluster) ? toButton(cluster, cluster.diagnosis?.unseenSplit) : null;
+/** The choice of a side that no finding calls for. */
+export const offerSideChoice = (cluster: ClusterView): RepairOffer | null =>
+  canRepair(cluster) ? toButton(cluster, cluster.diagnosis?.sideChoice) : null;

@@ -32,7 +32,7 @@ const needsPlanner = ({ findings, quorum }: ClusterView): boolean =>
 /** Each cluster without quorum, or with a finding for the planner, gets a diagnosis that offers a repair. */
 export function withRepairOffer(snapshot: Snapshot, text: string, isOffered = needsPlanner): Snapshot {
   const offer = { text, request: {}, nodes: [], kind: 'steps' } as const;
-  const diagnosis = { causes: [], notes: [], offer, unseenSplit: null, isPending: false, error: null };
+  const diagnosis = { causes: [], notes: [], offer, sideChoice: null, isPending: false, error: null };
   return {
     ...snapshot,
     clusters: snapshot.clusters.map((cluster) => (isOffered(cluster) ? { ...cluster, diagnosis } : cluster)),

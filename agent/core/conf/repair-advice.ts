@@ -1,11 +1,10 @@
 /** The manual procedures that findings and refusals name beside the app's repair, for clusters without our agent. */
 
-export const USE_REPAIR = 'Choose "Repair…" in the app.';
+export const USE_REPAIR = 'Start Repair from the Health panel of the app.';
 /** For refusals, which cannot tell whether a node may simply be started. While quorum is forced, it may not. */
 export const SEE_HEALTH = 'The Health panel says how offline nodes can return.';
 /** The same for the refusals of our agent, which are also read without the app. */
 export const SEE_STATUS = 'Before an offline node returns, run "pvecm status": it warns if that is unsafe.';
-export const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
 /** pmxcfs installs the file in /etc/pve at its own start, unless the local one has a higher config_version. */
 export const REPLACE_CONF_ON_PROXMOX =
@@ -17,4 +16,4 @@ export const CHANGE_ADDRESS_ON_PROXMOX =
   'if HA is in use, disarm it first. Correct /etc/pve/corosync.conf on a node with quorum and raise its config_version. Copy the file to /etc/corosync/corosync.conf on the moved node. Run "systemctl restart corosync" on that node, and then on every other node.';
 
 export const describeQuorumRecovery = (hasPvecm: boolean): string =>
-  `Bring the offline nodes back, or choose "Repair…" in the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;
+  `Bring the offline nodes back, or start Repair from the Health panel of the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;

@@ -34,14 +34,19 @@ function joinAdvice({ isDeferred, ports = [], remedy: own }: Finding, { remedy }
  * cause. Its advice is that of the most urgent effect.
  */
 function joinAbsences(causes: readonly Finding[]): readonly Finding[] {
-  const following = ['reset-coming', 'no-quorum'].flatMap((id) => causes.filter(({ fault }) => fault === id));
   const absences = causes.filter(isAbsence);
   const first = causes.find((found) => !isAbsence(found) && withEffects(found).some(isAbsence)) ?? absences[0];
+  // A node that is cut off reports its own lack of quorum, which must not become its own effect.
+  const following = ['reset-coming', 'no-quorum'].flatMap((id) =>
+    causes.filter((found) => found.fault === id && found !== first),
+  );
   const [urgent] = following;
   if (first === undefined || urgent === undefined) return causes;
+  const { doNot } = urgent.remedy ?? {};
   const joined: Finding = {
     ...first,
     effects: [...(first.effects ?? []), ...absences.filter((found) => found !== first), ...following],
+    ...(first.remedy && doNot && { remedy: { doNot, ...first.remedy } }),
     ...(isAbsence(first) && { remedy: joinAdvice(first, urgent), ...(urgent.fix && { fix: urgent.fix }) }),
   };
   return causes.flatMap((found) =>

@@ -2,6 +2,7 @@
  * Turns what other releases send and store into typed findings. Up to 0.4.0 they gave only sentences, so this is the one file that
  * takes sentences of ours apart. Every finding from a report or from a stored health check passes it. Pure.
  */
+import { USE_REPAIR } from '../conf/repair-advice.ts';
 import type { RollbackCause } from '../conf/rollback-cause.ts';
 import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
 import { wholeAdvice } from './advice-text.ts';
@@ -159,7 +160,8 @@ export function toStoredFinding(found: Finding): StoredFinding {
     severity,
     message,
     nodes,
-    remedy: remedy && { text: wholeAdvice(found) },
+    // Only older releases read this text, and their button has that name.
+    remedy: remedy && { text: wholeAdvice(found).replace(USE_REPAIR, REPAIR) },
     lead,
     ...(detail && { detail }),
     ...(cause && { cause }),

@@ -1,6 +1,7 @@
 /** Turns the plan of a repair into what the Health panel shows: causes, notes on the live findings, and a button. Pure. */
 import { deferAdvice } from '../health/checks/defer-advice.ts';
 import type { Contest } from '../health/cluster/contest.ts';
+import type { PortStatus } from '../health/cluster/port-state.ts';
 import { LINK_CAUSE, SERVICE_CAUSE } from '../health/faults/diagnosed.ts';
 import { reportFault } from '../health/faults/fault.ts';
 import { findingKey, toFixTarget, withEffects, type Finding, type FixTarget } from '../health/finding.ts';
@@ -27,8 +28,8 @@ export interface Diagnosis {
   readonly causes: readonly Finding[];
   readonly notes: readonly DiagnosisNote[];
   readonly offer: Offer | null;
-  /** For a split brain that only the administrator can know of. No finding calls for it, so only menus have it. */
-  readonly unseenSplit: Offer | null;
+  /** For unreachable nodes with a quorum of their own, or to keep the held side after all. Only the administrator knows that, so only menus have it. */
+  readonly sideChoice: Offer | null;
 }
 
 const isAbsence = ({ fault, severity }: Finding): boolean => fault === 'node-absent' && severity !== 'info';
@@ -48,7 +49,8 @@ const isOn = (found: Finding, nodes: readonly string[]): boolean =>
 function explains({ kind, link, nodes }: RepairCause, found: Finding): boolean {
   if (link !== undefined) {
     const isSeparated = found.nodes.some((name) => link.separated.includes(name));
-    if (isAbsence(found)) return isSeparated;
+    // With our agent, the node's own report of its lost quorum has the absence as its effect.
+    if (isAbsence(found) || (found.isFromNode && found.fault === 'no-quorum')) return isSeparated;
     return found.check === 'quorum' && found.fix === 'diagnosis' && (found.links?.includes(link.number) ?? isSeparated);
   }
   if (!isOn(found, nodes)) return false;
@@ -137,6 +139,15 @@ export function diagnose(
       commands: [],
       replacesSteps: true,
     }));
+  const held = all.find(({ fault }) => fault === 'node-held')?.nodes[0];
+  const otherSide =
+    held !== undefined ? { keepDataOf: held } : plan.possibleSplit === undefined ? null : { isSplit: true };
+  const explained = causes.flatMap(withEffects);
+  const unexplained = {
+    targets: findings.filter((found) => found.fault === 'link-down' && !explained.includes(found)).map(toFixTarget),
+    text: 'The diagnosis has found no cause on the nodes.',
+    commands: [],
+  };
   const blocked = {
     targets: [...causes, ...all].filter(({ fix }) => fix === 'repair').map(toFixTarget),
     text: `Ringmaster cannot repair this yet. ${plan.blockers.join(' ')}`,
@@ -146,12 +157,13 @@ export function diagnose(
     causes,
     notes: [
       ...refusals,
+      ...(unexplained.targets.length > 0 ? [unexplained] : []),
       // The review shows all advice of a protection.
       ...(plan.protection === undefined ? plan.causes.flatMap((cause) => toNote(cause, plan, all)) : []),
       ...(offer === null && plan.blockers.length > 0 ? [blocked] : []),
     ],
     offer,
-    unseenSplit: offer?.kind === 'sides' ? null : offerSides(plan, planWith),
+    sideChoice: offer?.kind === 'sides' || otherSide === null ? null : offerSides(otherSide, planWith),
   };
 }
 
@@ -180,3 +192,24 @@ export const isOfferedFor = ({ kind, nodes }: Offer, cause: Finding): boolean =>
         ? found.fix === 'diagnosis' || found.impact === 'data'
         : isAbsence(found) && found.nodes.some((name) => nodes.includes(name))),
   );
+
+/** The assessment cannot tell which end of a link is faulty while a node reaches nobody. */
+export function withDiagnosedPorts<Node extends { readonly name: string; readonly ports?: readonly PortStatus[] }>(
+  node: Node,
+  causes: readonly Finding[],
+): Node {
+  const known = node.ports ?? [];
+  const links = new Set(
+    causes.flatMap(({ ports = [] }) => ports.flatMap((port) => (port.node === node.name ? port.link : []))),
+  );
+  if (links.size === 0) return node;
+  const faulty = [...links].map((link): PortStatus => ({
+    ...known.find((port) => port.link === link),
+    link,
+    state: 'down',
+  }));
+  return {
+    ...node,
+    ports: [...known.filter(({ link }) => !links.has(link)), ...faulty].sort((a, b) => a.link - b.link),
+  };
+}

@@ -61,12 +61,9 @@ function offerSteps({ causes, fileEdit, steps, strayNodes }: RepairPlan): Offer 
 
 type Planner = (request: RepairRequest) => RepairPlan;
 
-/** The app cannot see whether unreachable nodes have a quorum of their own, so the administrator must say it. */
-export function offerSides({ possibleSplit }: RepairPlan, planWith: Planner): Offer | null {
-  const request = { isSplit: true };
-  const isPossible = possibleSplit !== undefined && planWith(request).protection !== undefined;
-  return isPossible ? { text: CHOOSE_SIDE, request, nodes: [], kind: 'sides' } : null;
-}
+/** Null unless the plan of this request protects one side. */
+export const offerSides = (request: RepairRequest, planWith: Planner): Offer | null =>
+  planWith(request).protection === undefined ? null : { text: CHOOSE_SIDE, request, nodes: [], kind: 'sides' };
 
 /** Null when the planner has nothing to run, whatever the administrator chooses. `plan` is that of an empty request. */
 export function offerPlan(plan: RepairPlan, planWith: Planner): Offer | null {
@@ -90,7 +87,7 @@ export function offerPlan(plan: RepairPlan, planWith: Planner): Offer | null {
   });
   if (protection !== undefined) return offer('sides', CHOOSE_SIDE);
   if (isPartial || steps.some(({ action }) => action.kind !== 'fix')) return offerSteps(plan);
-  const sides = possibleSplit === 'forced' ? offerSides(plan, planWith) : null;
+  const sides = possibleSplit === 'forced' ? offerSides({ isSplit: true }, planWith) : null;
   if (sides !== null) return sides;
   // The choice decides which commands the administrator must run.
   if (keepData !== null && causes.some(({ isOfChoice }) => isOfChoice)) return offer('sides', CHOOSE_SIDE);

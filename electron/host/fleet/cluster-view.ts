@@ -18,6 +18,7 @@ import type { Finding } from '../../../agent/core/health/finding.ts';
 import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
+import { withDiagnosedPorts } from '../../../agent/core/repair/diagnosis.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState, DiagnosisState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
@@ -73,7 +74,11 @@ export function withCheckup<State extends ClusterState>(
   const ofNodes = cluster.health.causes.filter(({ isFromNode }) => isFromNode);
   return {
     ...cluster,
-    ...(diagnosis && { diagnosis }),
+    ...(diagnosis && {
+      diagnosis,
+      members: cluster.members.map((member) => withDiagnosedPorts(member, diagnosis.causes)),
+      facts: { ...cluster.facts, nodes: cluster.facts.nodes.map((node) => withDiagnosedPorts(node, diagnosis.causes)) },
+    }),
     checkup: { ...checkup, last: checkup.last && { ...checkup.last, news: stored } },
     health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...ofNodes, ...news]),
   };

@@ -84,7 +84,7 @@ export class Diagnoses {
     const mayRun = this.#mayRun(cluster);
     const isShown = isCurrent && mayRun && diagnosis !== null;
     return {
-      ...(isShown ? diagnosis : { notes: [], offer: null, unseenSplit: null }),
+      ...(isShown ? diagnosis : { notes: [], offer: null, sideChoice: null }),
       causes,
       isPending: !isComplete && mayRun,
       error: isCurrent ? error : null,

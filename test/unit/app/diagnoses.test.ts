@@ -30,7 +30,7 @@ function start(context: TestContext, cluster: ClusterView) {
       if (world.fails) throw new Error('No node responds.');
       const effects = listFindings(world.cluster.health.checks, 'no').filter(({ id }) => id === 'node-absent');
       const cause = { ...reportFault(LINK_CAUSE, { message: 'No carrier.', nodes: ['pve3'] }), effects };
-      return { causes: [cause], notes: [], offer, unseenSplit: null };
+      return { causes: [cause], notes: [], offer, sideChoice: null };
     },
   });
   async function pass(seconds: number): Promise<void> {

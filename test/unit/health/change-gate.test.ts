@@ -45,7 +45,8 @@ describe('a split brain', () => {
   const majority = [null, inPartition(pve, [2, 3], 2), inPartition(pve, [2, 3], 3)];
 
   test('refuses a plan, a start and the removal of either side', () => {
-    const words = /cannot be changed during a split brain: the partitions \(db2, db3\) and \(db1\).*"Repair…"/;
+    const words =
+      /cannot be changed during a split brain: the partitions \(db2, db3\) and \(db1\).*start Repair from the Health panel/;
     for (const scene of [{ stage: 'plan' }, {}, { leaving: [1] }] as const) assert.match(refusal(split, scene), words);
   });
 

@@ -44,7 +44,7 @@ describe('the summary of a fix', () => {
     FINDINGS.filter(({ isDeferred, isFromNode }) => !isDeferred && !isFromNode),
     (found) => entryOf(found),
   );
-  const offersRepair = ({ fixSummary }: Fault): boolean => /\*Repair…?\*/.test(fixSummary);
+  const offersRepair = ({ fixSummary }: Fault): boolean => /\*Repair\*/.test(fixSummary);
   const commandsIn = ({ fixSummary }: Fault): string[] =>
     [...fixSummary.matchAll(/`([a-z][\w.-]* [^`]+)`/g)].map(([, command = '']) => command);
   /** A word in capitals stands for a name. */
@@ -103,7 +103,7 @@ describe('the commands', () => {
       const text = json?.remedy?.text.toLowerCase() ?? '';
       for (const part of [remedy?.text, remedy?.doNot, remedy?.byHand])
         assert.ok(text.includes(part?.toLowerCase() ?? ''), part);
-      if (remedy !== null && fix === 'repair') assert.match(text, /"repair…"/);
+      if (remedy !== null && fix === 'repair') assert.match(text, /start repair from the health panel/);
     }
     for (const { remedy } of printed.flatMap(([, json]) => (json ? withEffects(json) : [])))
       if (remedy?.doNot !== undefined) assert.ok(remedy.text.includes(remedy.doNot));
@@ -123,7 +123,7 @@ describe('the commands', () => {
         'Error: Corosync is not running on n1.',
         '  corosync on n1: parser error',
         '  Caution: Do not reboot.',
-        '  Fix: Choose "Repair…" in the app.',
+        '  Fix: Start Repair from the Health panel of the app.',
         '  By hand: Correct the file.',
       ],
     );

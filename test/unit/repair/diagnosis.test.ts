@@ -49,8 +49,8 @@ test('each plan with steps is diagnosed and has a button on a finding, and no bu
 test('a node that is off gets no button, and lost quorum gets one only while the missing nodes are silent', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   cluster.powerOff(cluster.node(2));
-  const { offer, unseenSplit } = diagnoseOf(cluster);
-  assert.deepEqual([offer, unseenSplit?.request], [null, { isSplit: true }]);
+  const { offer, sideChoice } = diagnoseOf(cluster);
+  assert.deepEqual([offer, sideChoice?.request], [null, { isSplit: true }]);
   cluster.powerOff(cluster.node(1));
   assert.equal(diagnoseOf(cluster).offer?.text, 'Continue without n2 and n3…');
   assert.equal(diagnoseOf(cluster, { ...cluster.evidence(), respondingNodes: [2] }).offer, null);
@@ -98,6 +98,18 @@ test('in a split brain the command that reconnects the sides is withheld', () =>
     causes.map(({ remedy }) => remedy?.steps),
     [undefined],
   );
+});
+
+test('once a side is held, the network may be fixed, and the held side can still be chosen', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  (cluster.node(2).loaded ?? assert.fail()).expected = 1;
+  const protection = cluster.plan({}, cutOff(cluster));
+  for (const step of protection.steps) cluster.apply(step, protection);
+  const { causes, offer, planWith, sideChoice } = diagnoseOf(cluster, cutOff(cluster));
+  assert.deepEqual([offer, causes[0]?.remedy?.steps?.length], [null, 1]);
+  assert.deepEqual(planWith(sideChoice?.request).protection?.kept, ['n3']);
+  cluster.heal();
+  assert.equal(diagnoseOf(cluster).offer?.text, 'Let n3 rejoin');
 });
 
 test('a split without a known cause, and a repair that is refused, are told on their findings', () => {

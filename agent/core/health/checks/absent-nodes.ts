@@ -21,7 +21,7 @@ export const NODE_ABSENT: Fault = {
   impact: 'redundancy',
   explanation: 'A node of the nodelist is not a member of the cluster.',
   fixSummary:
-    'Check that the node is powered on, and read its logs. If it is running but cut off from the others, restore its network: *Diagnose…* looks for the cause. While quorum is forced, [protect the data first](guides/lost-quorum.md#bring-the-other-nodes-back).',
+    'Check that the node is powered on, and read its logs. If it is running but cut off from the others, restore its network: the diagnosis looks for the cause. While quorum is forced, [protect the data first](guides/lost-quorum.md#bring-the-other-nodes-back).',
 };
 
 export const showVotes = ({

@@ -25,7 +25,7 @@ export const HA_FAILED: Fault = {
   impact: 'service',
   during: 'never',
   explanation: 'HA could not start or stop a guest or resource, and has given up.',
-  fixSummary: 'Fix the cause that the failed action names. *Repair…* then clears the failure, so that HA tries again.',
+  fixSummary: 'Fix the cause that the failed action names. *Repair* then clears the failure, so that HA tries again.',
 };
 
 export const HA_NOT_RUNNING: Fault = {
@@ -59,7 +59,7 @@ export const HA_STOPPED: Fault = {
   during: ['ha', 'restart'],
   explanation: 'A node is a cluster member, but its HA service is not responding.',
   fixSummary:
-    'Find out from `journalctl -b -u pacemaker` why the service stopped. *Repair…* starts it with `systemctl start pacemaker`.',
+    'Find out from `journalctl -b -u pacemaker` why the service stopped. *Repair* starts it with `systemctl start pacemaker`.',
 };
 
 export const HA_PAUSED: Fault = {
@@ -69,7 +69,7 @@ export const HA_PAUSED: Fault = {
   impact: 'off',
   during: ['ha'],
   explanation: 'Pacemaker is in maintenance mode, and does not recover resources.',
-  fixSummary: 'When the maintenance is finished, click *Repair…* on the finding to turn maintenance mode off.',
+  fixSummary: 'When the maintenance is finished, start *Repair* from the finding to turn maintenance mode off.',
 };
 
 export const HA_FAULTS: readonly Fault[] = [

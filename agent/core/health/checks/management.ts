@@ -29,7 +29,7 @@ const WRONG_ADDRESS: Fault = {
   explanation:
     '/etc/pve/.members has an address for a node that the node does not have. pmxcfs resolves it only at its start.',
   fixSummary:
-    "*Repair…* restarts `pve-cluster` and renews the node's certificate, after it has corrected `/etc/hosts` if necessary. The guests keep running.",
+    "*Repair* restarts `pve-cluster` and renews the node's certificate, after it has corrected `/etc/hosts` if necessary. The guests keep running.",
 };
 
 const LOGIN_FAILED: Fault = {
@@ -38,7 +38,7 @@ const LOGIN_FAILED: Fault = {
   releasedId: 'ssh-refused',
   explanation: 'A node cannot log in to another one by SSH, so no guest can migrate that way.',
   fixSummary:
-    "Depending on the cause, *Repair…* distributes the SSH keys with `pvecm updatecerts`, starts sshd, or allows root's key from the other nodes. You must fix a firewall yourself.",
+    "Depending on the cause, *Repair* distributes the SSH keys with `pvecm updatecerts`, starts sshd, or allows root's key from the other nodes. You must fix a firewall yourself.",
 };
 
 export const MANAGEMENT_FAULTS = [WRONG_ADDRESS, LOGIN_FAILED];

@@ -23,7 +23,7 @@ const NO_QUORUM: Fault = {
   impact: 'service',
   explanation: 'Too few nodes reach each other. /etc/pve is read-only, and HA does not start anything.',
   fixSummary:
-    'Bring the other nodes back. *Repair…* can force quorum, but do that only if you are sure that they are powered off. Follow [Recover from lost quorum](guides/lost-quorum.md).',
+    'Bring the other nodes back. *Repair* can force quorum, but do that only if you are sure that they are powered off. Follow [Recover from lost quorum](guides/lost-quorum.md).',
   fix: 'repair',
 };
 
@@ -47,7 +47,7 @@ const QDEVICE_NO_VOTE: Fault = {
   impact: 'redundancy',
   explanation: 'The QDevice is configured, but does not vote.',
   fixSummary:
-    '*Repair…* starts the QDevice client or server if it is stopped, and replaces certificates that do not match. Also check that the nodes can reach the server on TCP port 5403.',
+    '*Repair* starts the QDevice client or server if it is stopped, and replaces certificates that do not match. Also check that the nodes can reach the server on TCP port 5403.',
   fix: 'repair',
 };
 

@@ -23,7 +23,7 @@ export const NOT_ENABLED: Fault = {
   impact: 'redundancy',
   during: ['membership', 'ha', 'host'],
   explanation: 'A service that the cluster needs does not start at boot on a node.',
-  fixSummary: '*Repair…* enables the service, which does not start or restart it.',
+  fixSummary: '*Repair* enables the service, which does not start or restart it.',
 };
 
 function checkNames(facts: Facts, live: readonly LiveNode[]): Finding[] {

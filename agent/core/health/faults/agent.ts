@@ -107,7 +107,7 @@ export const AGENT_FAULTS: readonly Fault[] = [
     during: ['membership'],
     explanation: 'A host was copied from the disk of a node, and still has the identity of that node.',
     fixSummary:
-      '*Repair…* makes the copy a standalone host. See [A server was cloned from a node](recovery.md#a-server-was-cloned-from-a-node).',
+      '*Repair* makes the copy a standalone host. See [A server was cloned from a node](recovery.md#a-server-was-cloned-from-a-node).',
     fix: 'repair',
     find: (_hosts, facts) =>
       listClones(facts).map(({ isAmbiguous, message, name, original }) => ({

@@ -275,21 +275,21 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'invalid-conf',
     during: ['host'],
     explanation: 'corosync.conf is missing or has a syntax error, so Corosync cannot start.',
-    fixSummary: 'Do not restart Corosync or reboot yet. *Repair…* installs a valid file on the affected nodes.',
+    fixSummary: 'Do not restart Corosync or reboot yet. *Repair* installs a valid file on the affected nodes.',
     find: findInvalidFiles,
   },
   {
     ...FILE,
     id: 'restart-risk',
     explanation: 'corosync.conf was edited so that the node could not rejoin the running nodes after a restart.',
-    fixSummary: 'Do not restart Corosync or reboot yet. *Repair…* lets you undo the edit or complete it on all nodes.',
+    fixSummary: 'Do not restart Corosync or reboot yet. *Repair* lets you undo the edit or complete it on all nodes.',
     find: onceSpread('restart-risk', (_facts, hosts) => findRestartRisks(hosts)),
   },
   {
     ...WARNING,
     id: 'tree-drift',
     explanation: 'The local corosync.conf of a node differs from the one in /etc/pve.',
-    fixSummary: '*Repair…* shows the differences, and installs one file on all nodes.',
+    fixSummary: '*Repair* shows the differences, and installs one file on all nodes.',
     find: onceSpread('tree-drift', findUninstalledCopies),
   },
   {
@@ -297,7 +297,7 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'drift',
     explains: ['tree-drift'],
     explanation: 'The nodes have different copies of corosync.conf.',
-    fixSummary: '*Repair…* shows the differences, and installs one file on all nodes.',
+    fixSummary: '*Repair* shows the differences, and installs one file on all nodes.',
     find: onceSpread('drift', findDifferingFiles),
   },
   {
@@ -305,7 +305,7 @@ export const CONF_FAULTS: readonly Fault[] = [
     id: 'stale',
     explanation: 'corosync.conf was changed, but Corosync or the Ringmaster agent’s bundled engine has not loaded it.',
     fixSummary:
-      '*Repair…* either loads the file on all nodes or restores the settings that are running, as you choose. If the finding offers to apply the file under *Configuration*, do that instead.',
+      '*Repair* either loads the file on all nodes or restores the settings that are running, as you choose. If the finding offers to apply the file under *Configuration*, do that instead.',
     find: onceSpread('stale', findUnloadedFiles),
   },
   {

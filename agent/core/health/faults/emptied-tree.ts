@@ -14,7 +14,7 @@ export const TREE_EMPTIED: Fault = {
   severity: 'error',
   impact: 'data',
   explanation: 'The database of /etc/pve was deleted or replaced on all nodes.',
-  fixSummary: '*Repair…* restores the newest backup. See [/etc/pve is empty](recovery.md#etcpve-is-empty).',
+  fixSummary: '*Repair* restores the newest backup. See [/etc/pve is empty](recovery.md#etcpve-is-empty).',
   fix: 'repair',
   find: (_hosts, { nodes }) =>
     nodes.some((node) => agentOf(node)?.fileSystem?.emptied !== undefined)

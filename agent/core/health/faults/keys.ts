@@ -83,7 +83,7 @@ export const KEY_FAULTS: readonly Fault[] = [
     explains: ['node-absent', 'key-invalid'],
     explanation: 'The nodes have different cluster keys. A node with another key cannot rejoin after a restart.',
     fixSummary:
-      '*Repair…* copies the cluster key to the nodes that have another one. By hand, copy `/etc/corosync/authkey` from a node with quorum, and restart the cluster engine on each node that is offline.',
+      '*Repair* copies the cluster key to the nodes that have another one. By hand, copy `/etc/corosync/authkey` from a node with quorum, and restart the cluster engine on each node that is offline.',
     find: findDifferingKeys,
   },
   {
@@ -91,7 +91,7 @@ export const KEY_FAULTS: readonly Fault[] = [
     id: 'key-invalid',
     explanation: 'The authkey is missing or too short.',
     fixSummary:
-      'Do not restart Corosync or reboot yet. *Repair…* copies the key from another node, or creates a new one if no node has it.',
+      'Do not restart Corosync or reboot yet. *Repair* copies the key from another node, or creates a new one if no node has it.',
     find: findInvalidKeys,
   },
 ];

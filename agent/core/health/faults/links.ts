@@ -193,7 +193,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     explanation:
       'A node does not have the address that corosync.conf lists for one of its links, or its interface is down.',
     fixSummary:
-      "If the node should keep the listed address, assign it to one of its interfaces. Otherwise *Repair…* writes the node's new address into `corosync.conf`.",
+      "If the node should keep the listed address, assign it to one of its interfaces. Otherwise *Repair* writes the node's new address into `corosync.conf`.",
     find: (hosts, facts) =>
       hosts
         .flatMap((host) => listStrangeAddresses(host, facts))
@@ -227,7 +227,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     severity: 'error',
     explanation: 'Corosync 1 or 2 has marked one of its redundant rings as faulty.',
     fixSummary:
-      'Check the cable and the switch of that network. *Repair…* then enables the ring again with `corosync-cfgtool -r`.',
+      'Check the cable and the switch of that network. *Repair* then enables the ring again with `corosync-cfgtool -r`.',
     find: (hosts) =>
       hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.ringFaults) ?? []).map(({ link, fault }) => ({
@@ -262,7 +262,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     fix: 'diagnosis',
     explanation: 'Two members do not reach each other on one of their links.',
     fixSummary:
-      'Check the cable and the switch port that the finding names. *Diagnose…* [looks for the cause](recovery.md#network-faults) on both nodes and shows the commands that fix it.',
+      'Check the cable and the switch port that the finding names. The diagnosis [looks for the cause](recovery.md#network-faults) on both nodes and shows the commands that fix it.',
     find: (_hosts, facts) => findLinksDown(facts),
   },
   {
@@ -272,7 +272,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     impact: 'advice',
     explanation: 'A link has gone down several times, although no node has restarted or paused.',
     fixSummary:
-      "Check the cable, the switch port and the NIC of that link. Once the cause is fixed, *Repair…* resets Corosync's counters.",
+      "Check the cable, the switch port and the NIC of that link. Once the cause is fixed, *Repair* resets Corosync's counters.",
     fix: 'remedy',
     find: findFlaps,
   },

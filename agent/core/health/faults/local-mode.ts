@@ -116,7 +116,7 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     explanation:
       'pmxcfs runs in local mode while HA is active. After two to three minutes, that node starts the HA guests of the whole cluster.',
     fixSummary:
-      'Click *Repair…* at once, or run the commands of the finding. They stop the HA services that would start the guests, and the guests keep running. A guest is stopped only if the cluster has already begun to recover it. A second repair ends the local mode, and starts HA again.',
+      'Start *Repair* at once, or run the commands of the finding. They stop the HA services that would start the guests, and the guests keep running. A guest is stopped only if the cluster has already begun to recover it. A second repair ends the local mode, and starts HA again.',
     find(_hosts, facts) {
       // A reset ends the local mode before any lock has expired.
       const local = listLocalNodes(facts).filter(({ observation }) => findWatchdogStall(observation) === null);
@@ -136,7 +136,7 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     explains: [...PMXCFS_EFFECTS, 'tree-stale', 'stopped'],
     explanation: 'pmxcfs runs in local mode on a node, so its changes are not replicated.',
     fixSummary:
-      "Use *Repair…*, and do so at once if the node has HA guests: its watchdog resets it after a minute. Do not restart pmxcfs by hand, because the local copy of `/etc/pve` could then replace the cluster's.",
+      "Use *Repair*, and do so at once if the node has HA guests: its watchdog resets it after a minute. Do not restart pmxcfs by hand, because the local copy of `/etc/pve` could then replace the cluster's.",
     fix: 'repair',
     find(_hosts, facts) {
       const local = listLocalNodes(facts);

@@ -36,7 +36,7 @@ export const HOST_RENAMED: Fault = {
   ],
   explanation: 'The host name of a node differs from its name in the cluster, or will after a reboot.',
   fixSummary:
-    '*Repair…* restores the former host name. To really change the name, [rename the node](guides/rename-node.md) afterwards.',
+    '*Repair* restores the former host name. To really change the name, [rename the node](guides/rename-node.md) afterwards.',
 };
 
 export const OWN_NAME_FOREIGN: Fault = {
@@ -48,7 +48,7 @@ export const OWN_NAME_FOREIGN: Fault = {
   explains: ['members-address'],
   explanation: 'The name of a Proxmox VE node resolves on that node to an address that it does not have.',
   fixSummary:
-    "*Repair…* corrects the address in `/etc/hosts`. If the other nodes already use the wrong address, it also restarts `pve-cluster` and renews the node's certificate.",
+    "*Repair* corrects the address in `/etc/hosts`. If the other nodes already use the wrong address, it also restarts `pve-cluster` and renews the node's certificate.",
 };
 
 const PROBLEMS = {
@@ -64,7 +64,7 @@ const entriesOf = (problem: Problem): Record<'own' | 'ring', Fault> => ({
     releasedId: problem,
     explains: ['stopped', 'node-absent', `own-name-${PROBLEMS[problem].key}`],
     explanation: `A name that corosync.conf uses as an address ${PROBLEMS[problem].clause} on a node.`,
-    fixSummary: '*Repair…* maps the name to its network address in `/etc/hosts` on that node.',
+    fixSummary: '*Repair* maps the name to its network address in `/etc/hosts` on that node.',
     fix: 'repair',
   },
   own: {
@@ -74,7 +74,7 @@ const entriesOf = (problem: Problem): Record<'own' | 'ring', Fault> => ({
     severity: 'warning',
     explains: ['no-tree'],
     explanation: `The host name of a Proxmox VE node ${PROBLEMS[problem].clause} there, so pve-cluster cannot start.`,
-    fixSummary: "*Repair…* maps the host name to the node's network address in `/etc/hosts`.",
+    fixSummary: "*Repair* maps the host name to the node's network address in `/etc/hosts`.",
   },
 });
 
@@ -89,7 +89,7 @@ const NAME_DIFFERS: Fault = {
   ...NAME,
   id: 'name-differs',
   explanation: 'A name that corosync.conf uses as an address resolves differently on two nodes.',
-  fixSummary: '*Repair…* maps the name to the same address in `/etc/hosts` on all nodes.',
+  fixSummary: '*Repair* maps the name to the same address in `/etc/hosts` on all nodes.',
   fix: 'repair',
 };
 

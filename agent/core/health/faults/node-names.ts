@@ -12,7 +12,7 @@ const unusedName = (problem: Problem): Entry => ({
   releasedId: problem,
   severity: 'info',
   explanation: `The name of a node ${describeProblem(problem)}, but corosync.conf does not use that name.`,
-  fixSummary: '*Repair…* on the finding maps the name to its network address in `/etc/hosts` on the affected nodes.',
+  fixSummary: '*Repair* maps the name to its network address in `/etc/hosts` on the affected nodes.',
   find(hosts, { nodes: all }) {
     const inConf = all.flatMap(({ addresses }) => addresses.map(({ address }) => address));
     const names = inConf.every(isLoopback) ? [] : all.map(({ name }) => name).filter((name) => !inConf.includes(name));

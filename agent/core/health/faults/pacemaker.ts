@@ -52,19 +52,19 @@ const ENTRIES = {
     explanation:
       'A resource has failed to stop, and its node was not fenced. Pacemaker starts it nowhere else, because it may still be active.',
     fixSummary:
-      'Fix the cause, and stop what is left of the resource by hand. Only then clear the failure with *Repair…* or `pcs resource cleanup`.',
+      'Fix the cause, and stop what is left of the resource by hand. Only then clear the failure with *Repair* or `pcs resource cleanup`.',
   },
   'fail-count': {
     ...FAILED,
     explanation: 'A resource has failed too often on every node that could run it, and Pacemaker has stopped trying.',
     fixSummary:
-      'Fix the cause that the failed action names. Then reset the fail counts with *Repair…* or `pcs resource cleanup`.',
+      'Fix the cause that the failed action names. Then reset the fail counts with *Repair* or `pcs resource cleanup`.',
   },
   'resource-banned': {
     ...DOWN,
     explanation:
       'A resource is stopped, because an earlier move or ban command has left constraints that ban it from every available node.',
-    fixSummary: 'Remove the constraints with *Repair…* or `pcs resource clear`. A cleanup does not remove them.',
+    fixSummary: 'Remove the constraints with *Repair* or `pcs resource clear`. A cleanup does not remove them.',
   },
   'no-eligible-node': {
     ...DOWN,
@@ -72,7 +72,7 @@ const ENTRIES = {
     explanation:
       'A resource is stopped because no node can run it. Each node is offline, in standby, excluded by a constraint, or has failed the probe of the resource.',
     fixSummary:
-      'The finding gives the reason for each node. *Repair…* can end a standby, or probe again after you have installed a missing resource agent. You must change permanent constraints yourself.',
+      'The finding gives the reason for each node. *Repair* can end a standby, or probe again after you have installed a missing resource agent. You must change permanent constraints yourself.',
   },
   'not-promoted': {
     ...DOWN,
@@ -99,7 +99,7 @@ const ENTRIES = {
     severity: 'warning',
     impact: 'off',
     explanation: 'All resources are stopped, because the cluster property stop-all-resources is set.',
-    fixSummary: 'When the resources should run again, click *Repair…* on the finding to turn the property off.',
+    fixSummary: 'When the resources should run again, start *Repair* from the finding to turn the property off.',
   },
   'remote-node-lost': {
     ...NO_RECOVERY,
@@ -108,46 +108,46 @@ const ENTRIES = {
     during: ['restart'],
     explanation: 'Pacemaker has lost its connection to a remote or guest node.',
     fixSummary:
-      '*Repair…* starts `pacemaker_remote` on that node and clears the failed connection. Add the remote node under *Hosts* first, or run the commands yourself.',
+      '*Repair* starts `pacemaker_remote` on that node and clears the failed connection. Add the remote node under *Hosts* first, or run the commands yourself.',
   },
   'clone-instance-failed': {
     ...NO_RECOVERY,
     releasedId: 'ha-failed',
     explanation: 'An instance of a clone has failed, and Pacemaker does not start it on that node again.',
     fixSummary:
-      'Fix the cause that the failed action names. Then reset the fail count with *Repair…* or `pcs resource cleanup`.',
+      'Fix the cause that the failed action names. Then reset the fail count with *Repair* or `pcs resource cleanup`.',
   },
   'node-excluded': {
     ...NO_RECOVERY,
     explanation:
       'Pacemaker runs no resources on a node, because its node health is red or an action with on-fail=standby has failed there.',
-    fixSummary: 'Fix the cause on that node. *Repair…* then deletes its `#health` attributes or clears its failures.',
+    fixSummary: 'Fix the cause on that node. *Repair* then deletes its `#health` attributes or clears its failures.',
   },
   'past-failures': {
     ...NO_RECOVERY,
     impact: 'advice',
     explanation:
       'A resource is running, but has fail counts. At its failure limit, Pacemaker no longer uses that node for it.',
-    fixSummary: 'Fix the cause. Then reset the fail counts with *Repair…* or `pcs resource cleanup`.',
+    fixSummary: 'Fix the cause. Then reset the fail counts with *Repair* or `pcs resource cleanup`.',
   },
   'failover-banned': {
     ...NO_RECOVERY,
     explanation:
       'A resource cannot fail over, because an earlier move or ban command has left constraints that ban it from the other nodes.',
-    fixSummary: 'Remove the constraints with *Repair…* or `pcs resource clear`. A cleanup does not remove them.',
+    fixSummary: 'Remove the constraints with *Repair* or `pcs resource clear`. A cleanup does not remove them.',
   },
   'failover-fail-count': {
     ...NO_RECOVERY,
     explanation: 'Old fail counts prevent the failover of a resource.',
     fixSummary:
-      'Fix the cause of the old failures. Then reset the fail counts with *Repair…* or `pcs resource cleanup`.',
+      'Fix the cause of the old failures. Then reset the fail counts with *Repair* or `pcs resource cleanup`.',
   },
   'no-spare-node': {
     ...NO_RECOVERY,
     during: ['membership', 'ha', 'host'],
     explanation: 'The nodes that could take over a resource are offline, in standby or in maintenance.',
     fixSummary:
-      "Start another node, or end its standby or maintenance mode with *Repair…*. If you started the standby in the app, end it in the node's menu.",
+      "Start another node, or end its standby or maintenance mode with *Repair*. If you started the standby in the app, end it in the node's menu.",
   },
   'no-failover': {
     ...NO_RECOVERY,
@@ -166,38 +166,38 @@ const ENTRIES = {
     ...OFF,
     explanation: 'Pacemaker does not manage a resource, and so does not recover it.',
     fixSummary:
-      'When the maintenance is finished, click *Repair…* on the finding. It removes the meta attribute `is-managed` or `maintenance`. If a rule sets the attribute, remove that rule by hand.',
+      'When the maintenance is finished, start *Repair* from the finding. It removes the meta attribute `is-managed` or `maintenance`. If a rule sets the attribute, remove that rule by hand.',
   },
   'fencing-disabled': {
     ...NO_FENCING,
     explanation: 'Fencing is disabled, so the resources of an isolated node may run twice.',
-    fixSummary: 'Configure a fence device for every node, and test it. *Repair…* can then enable fencing.',
+    fixSummary: 'Configure a fence device for every node, and test it. *Repair* can then enable fencing.',
   },
   'node-unfenceable': {
     ...NO_FENCING,
     explanation: 'Neither a fence device nor a watchdog covers a node.',
     fixSummary:
-      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair…* does this if it is clear which device is meant.",
+      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair* does this if it is clear which device is meant.",
   },
   'fence-device-failed': {
     ...NO_FENCING,
     severity: 'warning',
     explanation: 'The start or monitor operation of a fence device has failed.',
     fixSummary:
-      'Check the address and the password of the device, and that its agent is installed on all nodes. *Repair…* then clears the failure.',
+      'Check the address and the password of the device, and that its agent is installed on all nodes. *Repair* then clears the failure.',
   },
   'last-fencing-failed': {
     ...NO_FENCING,
     severity: 'warning',
     explanation: 'The last attempt to fence a node has failed, so the next one may fail too.',
     fixSummary:
-      'Fix the fence device and test it. *Repair…* then clears the fencing history, which only removes this warning.',
+      'Fix the fence device and test it. *Repair* then clears the fencing history, which only removes this warning.',
   },
   'ha-node-renamed': {
     ...NO_FENCING,
     explanation:
       'A node with the Ringmaster agent was renamed, but Pacemaker still has its old name and cannot move guests to it.',
-    fixSummary: '*Repair…* runs `pvecm ha pause` and `pvecm ha resume`, which gives Pacemaker the new name.',
+    fixSummary: '*Repair* runs `pvecm ha pause` and `pvecm ha resume`, which gives Pacemaker the new name.',
   },
   'pcsd-unreachable': {
     ...NO_RECOVERY,
@@ -207,7 +207,7 @@ const ENTRIES = {
     during: ['membership', 'host'],
     explanation: 'pcs cannot reach pcsd on a node, so it can neither change the cluster nor start it there.',
     fixSummary:
-      '*Repair…* enables and restarts pcsd. If pcsd is running, open TCP port 2224 between the nodes. If pcs has stored an old address, run the `pcs host auth` command of the finding.',
+      '*Repair* enables and restarts pcsd. If pcsd is running, open TCP port 2224 between the nodes. If pcs has stored an old address, run the `pcs host auth` command of the finding.',
   },
   'pcsd-unauthenticated': {
     ...NO_RECOVERY,

@@ -50,7 +50,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     explains: ['node-absent'],
     explanation: 'Two partitions each have quorum, so both may start the same workloads and change the same files.',
     fixSummary:
-      '*Repair…* lets you choose the side to keep, and stops the other one. Follow [Recover from split brain](guides/split-brain.md).',
+      '*Repair* lets you choose the side to keep, and stops the other one. Follow [Recover from split brain](guides/split-brain.md).',
     find(_hosts, facts) {
       const quorate = facts.partitions.filter((partition) => partition.quorate);
       if (quorate.length < 2) return [];
@@ -75,7 +75,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     during: ['files'],
     explanation: 'Some nodes have quorum with a nodelist that lacks the others.',
     fixSummary:
-      'If the missing nodes were removed on purpose, stop Corosync on them and delete their `corosync.conf`. Otherwise stop Corosync on the nodes with the shortened nodelist, and use *Repair…* to restore the full one.',
+      'If the missing nodes were removed on purpose, stop Corosync on them and delete their `corosync.conf`. Otherwise stop Corosync on the nodes with the shortened nodelist, and use *Repair* to restore the full one.',
     find(_hosts, facts) {
       const quorate = facts.partitions.find((partition) => partition.quorate);
       const names = listOmittedNodes(facts);
@@ -94,7 +94,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     explains: ['no-quorum'],
     explanation: 'corosync.conf has no quorum provider, so no votes are counted.',
     fixSummary:
-      '*Repair…* sets `provider: corosync_votequorum` in the `quorum` section, and restarts Corosync on all nodes.',
+      '*Repair* sets `provider: corosync_votequorum` in the `quorum` section, and restarts Corosync on all nodes.',
     find(all, facts) {
       const hosts = all.filter(
         // Our agent runs no file without a provider, and reports an engine that is down with no votes.
@@ -134,7 +134,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     during: ['membership'],
     explanation: 'An administrator has lowered the expected votes, so a minority of the nodes has quorum.',
     fixSummary:
-      'Do not start or reconnect the other nodes yet. First open *Repair…* and choose the side to keep. Then start them one at a time, only with a working network to the running nodes. See [Bring the other nodes back](guides/lost-quorum.md#bring-the-other-nodes-back).',
+      'Do not start or reconnect the other nodes yet. First start *Repair* and choose the side to keep. Then start them one at a time, only with a working network to the running nodes. See [Bring the other nodes back](guides/lost-quorum.md#bring-the-other-nodes-back).',
     find: (_hosts, { cluster: { contest }, partitions }) =>
       partitions.flatMap((partition) => {
         const status = partition.reporters[0]?.status;
@@ -162,7 +162,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     isLasting: true,
     explanation: 'A node of the nodelist was reinstalled or separated, or has joined another cluster.',
     fixSummary:
-      '*Repair…* either brings the node back with its node ID or removes it. See [A rebuilt node](recovery.md#a-rebuilt-node).',
+      '*Repair* either brings the node back with its node ID or removes it. See [A rebuilt node](recovery.md#a-rebuilt-node).',
     find: (_hosts, { nodes }) =>
       nodes.flatMap(({ name, role, stray }) => {
         if (stray === undefined || role === undefined || role === 'unknown') return [];

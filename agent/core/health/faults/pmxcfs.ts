@@ -39,7 +39,7 @@ export const TREE_STALE: Fault = {
   during: ['restart', 'membership'],
   explains: PMXCFS_EFFECTS,
   explanation: 'pmxcfs answers on a node, but its view of the cluster or its copy of /etc/pve is not current.',
-  fixSummary: '*Repair…* restarts `pve-cluster` on that node. The guests keep running.',
+  fixSummary: '*Repair* restarts `pve-cluster` on that node. The guests keep running.',
 };
 
 export const CIB_SILENT: Fault = {
@@ -48,7 +48,7 @@ export const CIB_SILENT: Fault = {
   precedesRepair: true,
   explanation: 'Pacemaker is running on a node, but neither cibadmin nor crm_mon gets an answer there.',
   fixSummary:
-    "*Repair…* resumes Pacemaker's daemons in case they are suspended. If that does not help, check the load and the disk of the node, and `journalctl -b -u pacemaker`.",
+    "*Repair* resumes Pacemaker's daemons in case they are suspended. If that does not help, check the load and the disk of the node, and `journalctl -b -u pacemaker`.",
 };
 
 export const WATCHDOG_STALLED: Fault = {
@@ -75,7 +75,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     explanation:
       'pmxcfs could not write its database, usually on a full disk. It serves its old copy until it is restarted.',
     fixSummary:
-      'Free some space on the disk that holds `/var/lib/pve-cluster`. *Repair…* then restarts `pve-cluster`, while the guests keep running.',
+      'Free some space on the disk that holds `/var/lib/pve-cluster`. *Repair* then restarts `pve-cluster`, while the guests keep running.',
     find(_hosts, facts) {
       const live = listProxmoxNodes(facts);
       return facts.nodes.flatMap(({ name, nodeId }) => {
@@ -110,7 +110,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     during: 'never',
     explains: [...PMXCFS_EFFECTS, 'tree-stale', 'tree-hangs'],
     explanation: 'pmxcfs does not answer reads on a node.',
-    fixSummary: '*Repair…* restarts `pve-cluster` on that node. The guests keep running.',
+    fixSummary: '*Repair* restarts `pve-cluster` on that node. The guests keep running.',
     find(_hosts, facts) {
       // A blocked write may be waiting for another node. pmxcfs serves reads from memory, so require that reading fails too.
       const hung = listProxmoxNodes(facts).filter(

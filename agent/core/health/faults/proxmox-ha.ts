@@ -17,7 +17,7 @@ export const GUEST_FAILED: Fault = {
   during: 'never',
   explanation: 'The HA of Proxmox VE could not start or stop a guest, and has put it into the error state.',
   fixSummary:
-    "Correct the cause, which the finding quotes from the guest's task log. *Repair…* then disables the guest in HA and requests its former state again, which clears the error.",
+    "Correct the cause, which the finding quotes from the guest's task log. *Repair* then disables the guest in HA and requests its former state again, which clears the error.",
 };
 
 export const GUEST_DOWN: Fault = {
@@ -46,7 +46,7 @@ export const HA_FROZEN: Fault = {
   isLasting: true,
   explains: ['guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
   explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
-  fixSummary: '*Repair…* starts the HA services on the node of these guests, or ends its maintenance mode.',
+  fixSummary: '*Repair* starts the HA services on the node of these guests, or ends its maintenance mode.',
 };
 
 export const LRM_DEAD: Fault = {
@@ -59,7 +59,7 @@ export const LRM_DEAD: Fault = {
   explanation:
     'pve-ha-lrm is stopped or silent on an online node. HA still assigns guests to it, which then do not start.',
   fixSummary:
-    '*Repair…* starts or restarts `pve-ha-lrm`. Never kill that process, because the watchdog would then reset the node.',
+    '*Repair* starts or restarts `pve-ha-lrm`. Never kill that process, because the watchdog would then reset the node.',
 };
 
 export const NO_HA_MANAGER: Fault = {
@@ -68,7 +68,7 @@ export const NO_HA_MANAGER: Fault = {
   during: ['ha', 'restart'],
   explanation: 'No pve-ha-crm is acting as the HA manager.',
   fixSummary:
-    "If the manager's node has just failed, wait two minutes for another node to take over. Otherwise *Repair…* starts or restarts `pve-ha-crm`.",
+    "If the manager's node has just failed, wait two minutes for another node to take over. Otherwise *Repair* starts or restarts `pve-ha-crm`.",
 };
 
 export const HA_DISARMED: Fault = {
@@ -79,7 +79,7 @@ export const HA_DISARMED: Fault = {
   during: ['ha'],
   explanation: 'The HA of Proxmox VE is disarmed. It neither fences nodes nor recovers guests.',
   fixSummary:
-    'When the maintenance is finished, click *Repair…* on the finding to arm HA. First make sure that every offline node is powered off.',
+    'When the maintenance is finished, start *Repair* from the finding to arm HA. First make sure that every offline node is powered off.',
 };
 
 export const NO_RECOVERY: Fault = {
@@ -89,7 +89,7 @@ export const NO_RECOVERY: Fault = {
   explanation:
     'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
   fixSummary:
-    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or let *Repair…* start the HA services on the other nodes.',
+    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or let *Repair* start the HA services on the other nodes.',
 };
 
 export const NO_NODE_LEFT: Fault = {
@@ -108,7 +108,7 @@ const NO_WATCHDOG_MUX: Fault = {
   during: ['ha', 'restart'],
   explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
   fixSummary:
-    '*Repair…* starts `watchdog-mux`. If it fails again, check the watchdog module in `/etc/default/pve-ha-manager`.',
+    '*Repair* starts `watchdog-mux`. If it fails again, check the watchdog module in `/etc/default/pve-ha-manager`.',
   find(_hosts, facts) {
     const nodes = listProxmoxNodes(facts);
     const hasGuests = nodes.some((node) => Object.keys(haOf(node)?.requested ?? {}).length > 0);

@@ -53,7 +53,7 @@ const DATABASE_DAMAGED: Fault = {
   explains: ['no-tree', ...PMXCFS_EFFECTS],
   explanation: 'pve-cluster does not start on a node, because its config.db is damaged.',
   fixSummary:
-    '*Repair…* moves the damaged database aside, and the node fetches `/etc/pve` from the others. If no node has a working database, restore one from a backup.',
+    '*Repair* moves the damaged database aside, and the node fetches `/etc/pve` from the others. If no node has a working database, restore one from a backup.',
   find: (_hosts, facts) =>
     listProxmoxNodes(facts)
       .filter(hasFailedStart)
@@ -81,7 +81,7 @@ const DIRECTORY_MISSING: Fault = {
   allowsChanges: true,
   explanation: 'The directory of a Proxmox VE node in /etc/pve/nodes was deleted.',
   fixSummary:
-    "*Repair…* creates the directory again with `pvecm updatecerts`. Restore the configuration files of the node's guests from a backup.",
+    "*Repair* creates the directory again with `pvecm updatecerts`. Restore the configuration files of the node's guests from a backup.",
   find: (_hosts, facts) =>
     listReplicating(facts)
       .filter(({ observation }) => lacksDirectory(observation))
@@ -114,7 +114,7 @@ const API_STOPPED: Fault = {
   impact: 'redundancy',
   during: ['membership', 'restart', 'host', 'update'],
   explanation: 'pvedaemon, pveproxy or pvestatd is not running on a Proxmox VE node.',
-  fixSummary: '*Repair…* starts the service and enables it at boot. Running guests are not affected.',
+  fixSummary: '*Repair* starts the service and enables it at boot. Running guests are not affected.',
   find: (_hosts, facts) =>
     listReplicating(facts).flatMap((node) => {
       const { name, observation } = node;

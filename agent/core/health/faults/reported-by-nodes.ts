@@ -16,7 +16,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     check: 'quorum',
     explanation:
       'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) has stopped or does not start.',
-    fixSummary: '*Repair…* starts the service. If it fails again, `pvecm status` on that node shows why.',
+    fixSummary: '*Repair* starts the service. If it fails again, `pvecm status` on that node shows why.',
     fix: 'repair',
   },
   {
@@ -33,7 +33,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     check: 'quorum',
     explanation:
       'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is running, but is not responding.',
-    fixSummary: '*Repair…* resumes the process if it is suspended, or restarts it.',
+    fixSummary: '*Repair* resumes the process if it is suspended, or restarts it.',
     precedesRepair: true,
   },
   {
@@ -43,7 +43,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     explanation:
       'Corosync or the Ringmaster agent’s bundled engine cannot use its UDP port, usually because another program has taken it.',
     fixSummary:
-      '*Repair…* stops that program after your confirmation, and restarts Corosync or the bundled engine. If the program is a service, also disable it or give it another port.',
+      '*Repair* stops that program after your confirmation, and restarts Corosync or the bundled engine. If the program is a service, also disable it or give it another port.',
     precedesRepair: true,
   },
   {
@@ -59,7 +59,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     check: 'configuration',
     explanation: 'pmxcfs cannot open its database.',
     fixSummary:
-      '*Repair…* moves the database aside, and the node fetches `/etc/pve` from the others. See [Corrupt database](recovery.md#corrupt-database).',
+      '*Repair* moves the database aside, and the node fetches `/etc/pve` from the others. See [Corrupt database](recovery.md#corrupt-database).',
     fix: 'repair',
   },
   {
@@ -68,7 +68,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     check: 'configuration',
     explanation: 'pmxcfs is running, but /etc/pve is not mounted.',
     fixSummary:
-      'The finding gives the reason, such as a missing `/dev/fuse`. *Repair…* restarts pmxcfs, which mounts the directory again.',
+      'The finding gives the reason, such as a missing `/dev/fuse`. *Repair* restarts pmxcfs, which mounts the directory again.',
     allowsChanges: true,
     precedesRepair: true,
   },
@@ -78,7 +78,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     check: 'configuration',
     explanation: 'The pmxcfs of the Ringmaster agent was started by hand with the option -l.',
     fixSummary:
-      '*Repair…* ends that process and starts the service. If the cluster has changed files meanwhile, its copy of `/etc/pve` wins, and the local changes are set aside.',
+      '*Repair* ends that process and starts the service. If the cluster has changed files meanwhile, its copy of `/etc/pve` wins, and the local changes are set aside.',
     precedesRepair: true,
   },
   {
@@ -101,7 +101,7 @@ export const NODE_FAULTS: readonly Fault[] = [
     id: 'node-folder-missing',
     check: 'reboot',
     explanation: 'A folder that corosync.conf names does not exist.',
-    fixSummary: '*Repair…* creates the directory. Corosync does not start without it.',
+    fixSummary: '*Repair* creates the directory. Corosync does not start without it.',
     precedesRepair: true,
   },
 ];

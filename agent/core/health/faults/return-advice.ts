@@ -32,7 +32,7 @@ export const toReturnRemedy = (contest: Contest): Pick<Remedy, 'doNot' | 'text'>
 
 /** For a refusal or a report, which has no button beside it. */
 export function adviseOnReturn(contest: Contest): string {
-  const { doNot, text } = advise(contest, 'open "Repair…" in the app and choose the side to keep');
+  const { doNot, text } = advise(contest, 'choose the side to keep in the Health panel of the app');
   const hasNoChoice = contest.kind === 'forked-nodelist' || (contest.kind === 'forced-quorum' && contest.isProtected);
   return [doNot ?? [], text, hasNoChoice ? USE_REPAIR : []].flat().join(' ');
 }

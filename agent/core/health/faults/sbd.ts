@@ -207,7 +207,7 @@ const NOT_CLEARED: Fault = {
   impact: 'redundancy',
   explains: ['stopped', 'node-absent', 'pacemaker-stopped', 'ha-stopped', 'sbd-inactive'],
   explanation: 'A fenced node cannot start, because SBD_STARTMODE is clean and its sbd slot still holds the message.',
-  fixSummary: 'Find out why the node was fenced. *Repair…* then clears its slot and starts the cluster services there.',
+  fixSummary: 'Find out why the node was fenced. *Repair* then clears its slot and starts the cluster services there.',
   find: (hosts) => hosts.filter(({ observation }) => !hasAgent(observation)).flatMap(findUncleared),
 };
 

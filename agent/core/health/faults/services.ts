@@ -112,7 +112,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explains: ['stopped', 'node-absent'],
     explanation: 'A node has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
     fixSummary:
-      "Use *Repair…*. On Proxmox VE, do not just copy the file, because the node's outdated `/etc/pve` could then replace the cluster's.",
+      "Use *Repair*. On Proxmox VE, do not just copy the file, because the node's outdated `/etc/pve` could then replace the cluster's.",
     find: (hosts) =>
       strandedOf(hosts).map(({ node: { name }, source, version, hasMoved, clusterVersion }) => {
         const loaded = runningKeysOf(source.observation).get('totem.config_version');
@@ -151,7 +151,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explains: ['node-failed', 'node-absent'],
     explanation: 'Corosync is not running on a node.',
     fixSummary:
-      '*Repair…* corrects what keeps Corosync from starting, and starts it. On the node, `journalctl -b -u corosync` shows why it stopped. While quorum is forced, [protect the data first](guides/lost-quorum.md#bring-the-other-nodes-back).',
+      '*Repair* corrects what keeps Corosync from starting, and starts it. On the node, `journalctl -b -u corosync` shows why it stopped. While quorum is forced, [protect the data first](guides/lost-quorum.md#bring-the-other-nodes-back).',
     find(hosts, facts) {
       // Our agent knows why its engine is down, and faults/agent.ts reports an agent that cannot tell.
       const stopped = hosts.filter(
@@ -190,7 +190,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explains: ['ha-stopped'],
     explanation:
       'Corosync is running on a node, but Pacemaker is not. The others list it as pending, and do not recover its resources.',
-    fixSummary: 'Check `journalctl -b -u pacemaker` on that node. *Repair…* starts Pacemaker.',
+    fixSummary: 'Check `journalctl -b -u pacemaker` on that node. *Repair* starts Pacemaker.',
     find(hosts, facts) {
       const { cluster } = facts;
       const omitted = listOmittedNodes(facts);
@@ -228,7 +228,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['restart'],
     explains: PMXCFS_EFFECTS,
     explanation: 'pve-cluster is not running on a node, so it has no /etc/pve.',
-    fixSummary: '*Repair…* starts `pve-cluster`. If it does not start, `journalctl -b -u pve-cluster` shows why.',
+    fixSummary: '*Repair* starts `pve-cluster`. If it does not start, `journalctl -b -u pve-cluster` shows why.',
     precedesRepair: true,
     find: (_hosts, { nodes }) => [
       ...listProxmoxNodes({ nodes })
@@ -288,7 +288,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['membership'],
     explanation:
       'A QDevice was only partly removed: its client is still set up on a node, but corosync.conf no longer has a QDevice.',
-    fixSummary: '*Repair…* disables the client and deletes its certificates.',
+    fixSummary: '*Repair* disables the client and deletes its certificates.',
     fix: 'repair',
     find(hosts) {
       // Outside Proxmox VE the package is often installed with the others, and its service fails at every boot.
@@ -318,7 +318,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     severity: 'warning',
     during: ['membership'],
     explanation: 'A cluster service is masked. It keeps running, but systemd cannot start it again.',
-    fixSummary: '*Repair…* unmasks the service.',
+    fixSummary: '*Repair* unmasks the service.',
     find: (hosts) =>
       Object.entries({
         corosync: (host: Observation) => !usesBundledEngine(host),

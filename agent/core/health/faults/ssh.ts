@@ -56,12 +56,12 @@ const SSH = { check: 'management', impact: 'redundancy' } as const;
 export const SSH_FAULTS = onDemand(SSH, {
   'ssh-refused': {
     explanation: 'A node refuses the SSH keys of the other nodes.',
-    fixSummary: '*Repair…* runs `pvecm updatecerts` on that node. Run it on the other nodes too if that does not help.',
+    fixSummary: '*Repair* runs `pvecm updatecerts` on that node. Run it on the other nodes too if that does not help.',
   },
   'ssh-no-forwarding': {
     explanation: 'The sshd of a node forbids the forwarding that a live migration needs.',
     fixSummary:
-      '*Repair…* allows local forwarding for root from the other nodes, after you confirm that your security policy permits it.',
+      '*Repair* allows local forwarding for root from the other nodes, after you confirm that your security policy permits it.',
     ...onEachHost('forwardingBan', (setting, { name, observation }, facts) => {
       const { guests = 0, migration } = valueOf(observation.treeSettings) ?? {};
       // Only Proxmox VE sends an insecure migration past SSH.

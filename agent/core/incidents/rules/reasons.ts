@@ -84,13 +84,13 @@ const OF_DATABASE = /memdb|config\.db/;
 
 function startRemedy(daemon: string, why: string): string {
   if (why.includes('not assigned to this host'))
-    return 'Give the node its former address back, or choose "Repair…" in the app to put the new address into corosync.conf on all nodes.';
+    return 'Give the node its former address back, or start Repair from the Health panel of the app to put the new address into corosync.conf on all nodes.';
   if (why === DAMAGED_DATABASE)
     return 'Check the disk. Then run "pmxcfs restore --from-cluster" on that node. If no node has a good database, choose a backup with "pmxcfs restore --list".';
   if (/IP address|node name/.test(why))
     return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
   if (/No interfaces defined|failed to parse node address|expected_votes must be configured/.test(why))
-    return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME") to an address that is not a loopback address, and correct /etc/hosts. "Repair…" in the app proposes the line.';
+    return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME") to an address that is not a loopback address, and correct /etc/hosts. Repair in the app proposes the line.';
   if (why.includes('fuse_mount'))
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
   if (OF_DATABASE.test(why))
@@ -99,8 +99,8 @@ function startRemedy(daemon: string, why: string): string {
     return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another) from a working node, and start Corosync.';
   if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
   if (daemon === 'engine')
-    return 'Run "pvecm conf check /etc/corosync/corosync.conf" on that node. "Repair…" in the app can correct corosync.conf on all nodes.';
-  return 'Run corosync -t on that node to check corosync.conf and the authkey. "Repair…" in the app can correct corosync.conf on all nodes. On Proxmox VE, the copy in /etc/pve must also be corrected, with a higher config_version.';
+    return 'Run "pvecm conf check /etc/corosync/corosync.conf" on that node. Repair in the app can correct corosync.conf on all nodes.';
+  return 'Run corosync -t on that node to check corosync.conf and the authkey. Repair in the app can correct corosync.conf on all nodes. On Proxmox VE, the copy in /etc/pve must also be corrected, with a higher config_version.';
 }
 
 export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({

@@ -107,7 +107,7 @@ export const DECISIVE_TRIGGERS = {
     ['bad-config'],
     0,
     (why) => `Corosync refused to reload corosync.conf (${why}), and kept running with its former settings`,
-    'Correct the file before Corosync restarts, because it may not start with it. Choose "Repair…" in the app if the file is still invalid.',
+    'Correct the file before Corosync restarts, because it may not start with it. Start Repair from the Health panel of the app if the file is still invalid.',
   ),
   'address-not-reloaded': known(
     'nothing',
@@ -116,7 +116,7 @@ export const DECISIVE_TRIGGERS = {
     0,
     (link) =>
       `a reload did not change an address of link ${link}, so corosync.conf differs from the running configuration`,
-    'Corosync cannot change the address of a link while it runs, and the next restart uses the file. Choose "Repair…" in the app to undo the edit or to complete it.',
+    'Corosync cannot change the address of a link while it runs, and the next restart uses the file. Start Repair from the Health panel of the app to undo the edit or to complete it.',
   ),
   'fence-device': known(
     'nothing',
@@ -147,7 +147,7 @@ export const STANDALONE_TRIGGERS = {
   ),
   'no-quorum-provider': misconfigured(
     () => 'Corosync had no quorum provider, which Pacemaker needs',
-    'Add the section "quorum" with "provider: corosync_votequorum" to corosync.conf on all nodes, and restart Corosync. "Repair…" in the app can do that.',
+    'Add the section "quorum" with "provider: corosync_votequorum" to corosync.conf on all nodes, and restart Corosync. Repair in the app can do that.',
   ),
   'short-watchdog-timeout': misconfigured(
     (timeout) => `Pacemaker refused its watchdog timeout of ${timeout}, which is shorter than that of sbd`,

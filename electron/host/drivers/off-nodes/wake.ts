@@ -139,7 +139,7 @@ async function waitForNode(
   }
   throw new Error(
     isOn
-      ? `${name} is powered on, but has not rejoined the cluster. Choose "Repair…".`
+      ? `${name} is powered on, but has not rejoined the cluster. The Health panel shows why.`
       : `${name} has not responded within ${BOOT_MS / 60_000} minutes. Check that Wake-on-LAN is enabled in its firmware and with "ethtool NIC", or power it on by hand.`,
   );
 }

@@ -37,7 +37,7 @@ export function whyNotRemoved(
   if (others.length === 0) return null;
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
-    ? 'Some nodes are still running: first use "Repair…" to bring them back into the cluster.'
+    ? 'Some nodes are still running: first start Repair from the Health panel to bring them back into the cluster.'
     : `When the nodes that you want to keep are online, remove the others together. ${SEE_HEALTH}`;
   return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }
