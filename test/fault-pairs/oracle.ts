@@ -77,7 +77,7 @@ function checkNodes(truth: Truth, { members }: ClusterState): Claim[] {
   });
 }
 
-function checkPorts(truth: Truth, { health, members }: ClusterState, seesCarrier: boolean): Claim[] {
+function checkPorts(truth: Truth, { health, members }: ClusterState, hasShell: boolean): Claim[] {
   const named = health.causes.flatMap(withEffects).flatMap(({ ports = [] }) => ports);
   return members.flatMap((member) =>
     LINKS.flatMap((link): Claim[] => {
@@ -91,7 +91,7 @@ function checkPorts(truth: Truth, { health, members }: ClusterState, seesCarrier
         [(state === 'up') === truth.nodes.some((peer) => truth.passes(name, peer, link)), `${port} is ${state}`],
         [isNamed === (state === 'down'), `${port} is ${state}, and ${isNamed ? 'a' : 'no'} finding names it`],
         [
-          !seesCarrier || !isPulled || truth.has(name, 'power') || state === 'down',
+          !hasShell || !isPulled || truth.has(name, 'power') || state === 'down',
           `${port} has no carrier, and is ${state}`,
         ],
       ];
@@ -99,14 +99,16 @@ function checkPorts(truth: Truth, { health, members }: ClusterState, seesCarrier
   );
 }
 
-function checkCauses(truth: Truth, { health, members }: ClusterState): Claim[] {
+function checkCauses(truth: Truth, { health, members }: ClusterState, hasShell: boolean): Claim[] {
   const causes = health.causes.filter(({ impact, severity }) => severity !== 'info' && impact !== 'advice');
   const all = causes.flatMap(withEffects);
   const out = members.flatMap(({ name, status }) => (status.isOut ? name : []));
   const absent = all.flatMap(({ fault, nodes }) => (fault === 'node-absent' ? nodes : []));
   const keyed = causes.flatMap(({ fault, nodes }) => (fault === 'keys-differ' ? nodes : []));
   const running = truth.nodes.filter((node) => !truth.has(node, 'power'));
-  const wrongKeys = running.filter((node) => truth.has(node, 'key'));
+  // Our agent learns that its key is wrong only from a node with quorum that it can reach.
+  const canAsk = (node: string): boolean => truth.connections > 0 && !truth.has(node, 'isolation');
+  const wrongKeys = running.filter((node) => truth.has(node, 'key') && (hasShell || canAsk(node)));
   // Without a majority for one key, nothing says which is the right one.
   const isKeyCertain = running.length - wrongKeys.length > 1;
   const isSame = (a: readonly string[], b: readonly string[]): boolean => a.toSorted().join() === b.toSorted().join();
@@ -133,7 +135,9 @@ function checkCauses(truth: Truth, { health, members }: ClusterState): Claim[] {
       `the ports of ${cause.nodes.join()} bring no node back`,
     ]),
     [
-      all.some((cause) => truth.follow(cause).faults.length < truth.faults.length) || !isLocatable(truth),
+      all.some((cause) => truth.follow(cause).faults.length < truth.faults.length) ||
+        !isLocatable(truth) ||
+        truth.faults.every(({ kind }) => kind === 'key' && !hasShell),
       'no action removes a fault',
     ],
   ];
@@ -145,8 +149,10 @@ function isLocatable({ faults: [a, b] }: Truth): boolean {
   return a?.kind !== 'isolation' || b?.kind !== 'isolation';
 }
 
-/** Empty when the app says the truth. `seesCarrier`: the hosts of this demo report a pulled cable as a lost carrier. */
-export const listFalseClaims = (truth: Truth, cluster: ClusterState, seesCarrier: boolean): string[] =>
-  [...checkNodes(truth, cluster), ...checkPorts(truth, cluster, seesCarrier), ...checkCauses(truth, cluster)].flatMap(
-    ([holds, otherwise]) => (holds ? [] : otherwise),
-  );
+/** Empty when the app says the truth. `hasShell`: the app reads the carriers and the keys of this demo's hosts. */
+export const listFalseClaims = (truth: Truth, cluster: ClusterState, hasShell: boolean): string[] =>
+  [
+    ...checkNodes(truth, cluster),
+    ...checkPorts(truth, cluster, hasShell),
+    ...checkCauses(truth, cluster, hasShell),
+  ].flatMap(([holds, otherwise]) => (holds ? [] : otherwise));

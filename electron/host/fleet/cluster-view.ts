@@ -8,7 +8,7 @@ import { counted } from '../../../agent/core/counted.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { assessCluster, type Assessment, type ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
-import { hearsNobody } from '../../../agent/core/health/cluster/node-state.ts';
+import { withoutMistakes } from '../../../agent/core/health/cluster/node-state.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
 import { withoutOwnRestart } from '../../../agent/core/health/cluster/running-changes.ts';
@@ -248,10 +248,7 @@ function describeNode(
 ): Omit<ClusterMember, 'guests' | 'ifItFailed' | 'links' | 'maintenanceMs'> {
   const { faults, left, name, nodeId, standby, state, votes } = node;
   const own = node.host?.isLive === true ? node.host : null;
-  // A node that is cut off takes the others for dead. The ring that is shown knows better.
-  const isMistaken = state === 'absent' && faults.some(hearsNobody);
-  const unexpected = withoutOwnRestart(faults, node, facts.shownBefore);
-  const findings = isMistaken ? unexpected.filter((found) => !hearsNobody(found)) : unexpected;
+  const findings = withoutOwnRestart(withoutMistakes(faults, node), node, facts.shownBefore);
   const { contest } = facts.cluster;
   // A node's own words end with its advice, such as to start its engine.
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;

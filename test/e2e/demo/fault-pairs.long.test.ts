@@ -10,6 +10,8 @@ import { listFalseClaims, listPairs, nameFaults, Truth, type DemoFault } from '.
 import { DemoApp } from '../serve-demo.ts';
 
 const SETTLE_MS = 45_000;
+/** A repair also waits for HA, which needs two minutes to recover the guests of a node that is off. */
+const REPAIR_MS = 420_000;
 
 /** Leaves out a pair when the same one with the two nodes exchanged is tried. */
 function listDistinctPairs(first: string, second: string): (readonly DemoFault[])[] {
@@ -57,7 +59,9 @@ for (const [kind, nodes, pairs] of [
       const { id } = cluster();
       const { blockers, confirmations, id: planId, steps } = await demo.api.planRepair(id, {});
       if (blockers.length > 0 || steps.length === 0) return;
-      await demo.ended(demo.api.repair(id, {}, { planId, confirmed: confirmations.map((asked) => asked.id) }));
+      await demo.api.repair(id, {}, { planId, confirmed: confirmations.map((asked) => asked.id) });
+      const isOver = (): boolean => demo.app.snapshot().operations.every(({ state }) => state !== 'running');
+      await demo.waitFor('the end of the repair', isOver, REPAIR_MS);
     }
 
     for (const faults of pairs)

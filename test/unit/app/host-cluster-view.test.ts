@@ -382,6 +382,8 @@ describe('a cluster with a node that is cut off', () => {
     const mistaken = lost('no answer comes from pve1, pve2: they are off, or the network between is down');
     assert.equal(mistaken?.status.why, 'SSH works, but the other nodes cannot reach it.');
     assert.equal(mistaken.findings, undefined);
+    const trouble = { part: 'ring', reason: 'no answer comes from pve1, pve2', sinceMs: 1 } as const;
+    assert.equal(view(...majority(), telling(alone, { trouble })).health.causes[0]?.fault, 'node-absent');
     assert.equal(
       lost('the cluster key on this node differs from the one on pve1')?.status.why,
       'The cluster key on this node differs from the one on pve1.',

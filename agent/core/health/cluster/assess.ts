@@ -18,7 +18,7 @@ import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFact
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { findKilledGuests, type KilledGuests } from './killed-guests.ts';
 import { listProxmoxNodes } from './live-nodes.ts';
-import { decideStatus, isOut } from './node-state.ts';
+import { decideStatus, isOut, withoutMistakes } from './node-state.ts';
 import {
   agentOf,
   assessNodes,
@@ -91,7 +91,9 @@ export function assessCluster<Host extends ObservedHost>(
   // A node that was removed, and is off, says what it said last.
   const listed = nodes.flatMap((node) => {
     const own = node.host && hostFacts(node.host, node.nodeId);
-    return own === undefined ? [] : { ...own, findings: withoutOwnRestart(own.findings, node, shownBefore) };
+    return own === undefined
+      ? []
+      : { ...own, findings: withoutOwnRestart(withoutMistakes(own.findings, node), node, shownBefore) };
   });
   const contest = findContest(partitions, nodes);
   const runningOutside = listRunningOutside({ nodes, partitions });

@@ -127,11 +127,14 @@ function explainFromNode(node: AssessedNode, { observation, status: { port, stat
   }
 }
 
-export const hearsNobody = ({ id }: NodeFinding): boolean => id === 'no-answer';
+/** A node that is cut off takes the others for dead. The partition that is shown knows better. */
+export const withoutMistakes = (findings: readonly NodeFinding[], { state }: AssessedNode): readonly NodeFinding[] =>
+  state === 'absent' ? findings.filter(({ id }) => id !== 'no-answer') : findings;
 
-/** Trouble with its /etc/pve or its machine explains no absence. A node that is cut off takes the others for dead, which they are not. */
-function findOwnCause({ faults: [first] }: AssessedNode): NodeFinding | undefined {
-  return (first?.part === 'engine' || first?.part === 'ring') && !hearsNobody(first) ? first : undefined;
+/** Trouble with its /etc/pve or its machine explains no absence. */
+function findOwnCause(node: AssessedNode): NodeFinding | undefined {
+  const [first] = withoutMistakes(node.faults, node);
+  return first?.part === 'engine' || first?.part === 'ring' ? first : undefined;
 }
 
 function whyUnreachable({ entry }: AssessedNode, { primary }: Scene<Reporter>): string | null {
