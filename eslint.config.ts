@@ -288,19 +288,7 @@ const config: Linter.Config[] = [
     ignores: ['agent/core/firewall/rules/service-flows.ts'],
     rules: { 'local/no-storage-kind': 'error' },
   },
-  {
-    files: ['{agent,electron,renderer}/**/*.{ts,vue}'],
-    // These are being converted.
-    ignores: [
-      'agent/core/{health,repair,incidents,pacemaker}/**/!(new).ts',
-      'agent/core/conf/repair-advice.ts',
-      'agent/inspect/**',
-      'electron/host/{drivers/repair/**,fleet/{health,member-links,cluster-view}.ts}',
-      'renderer/{repair,health,overview,diagram,timeline,topology}/!(new.ts|New.vue)',
-      'renderer/{shell/{alarm.ts,StateBanner.vue},words/{health-words,member-links}.ts}',
-    ],
-    rules: { 'local/no-parsed-sentence': 'error' },
-  },
+  { files: ['{agent,electron,renderer}/**/*.{ts,vue}'], rules: { 'local/no-parsed-sentence': 'error' } },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
   { files: ['**/*.ts'], rules: { 'no-undef': 'off' } },

@@ -40,6 +40,9 @@ export const toClause = (sentence: string, names: readonly string[] = []): strin
 export const joinClauses = (parts: readonly string[]): string =>
   parts.map((part, index) => (index === parts.length - 1 || part.endsWith('.') ? part : `${part};`)).join(' ');
 
+const COMMON_WORD = /^(?:all|an?|any|both|guest|it|its|link|no|quorum|some|the|there|this|two|version|with|writes) /i;
+
 /** For a text that may begin with any name, such as that of a node: only a word that is certainly none gets the capital. */
-export const capitalizeCommonWord = (text: string): string =>
-  /^(?:an?|both|guest|it|its|no|some|the|there|this|two|version|with) /.test(text) ? capitalize(text) : text;
+export const capitalizeCommonWord = (text: string): string => (COMMON_WORD.test(text) ? capitalize(text) : text);
+
+export const lowerCommonWord = (text: string): string => (COMMON_WORD.test(text) ? lowerFirst(text) : text);

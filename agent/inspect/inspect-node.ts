@@ -1,5 +1,7 @@
 /** Looks at this machine, and asks the other nodes, why this one does not take part in its cluster. */
+import { entryAt, parse } from '../core/conf/syntax.ts';
 import { HELD } from '../core/health/observation/hold.ts';
+import { isEncrypted } from '../node/conf-write.ts';
 import { findHold } from '../os/hold-file.ts';
 import { BUNDLED } from '../core/conf/engines.ts';
 import type { EngineStatus } from '../core/engine/engine.ts';
@@ -119,13 +121,16 @@ async function silenceOfPmxcfs(layout: NodeLayout, nowMs: number): Promise<Proce
   return (await engineState(layout)) === SILENT_PMXCFS ? { sinceMs: last } : null;
 }
 
+const usesAuthkey = (conf: string): boolean =>
+  isEncrypted(conf, 'corosync') && ['key', 'keyfile'].every((name) => entryAt(parse(conf), 'totem', name) === null);
+
 async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus): Promise<NodeFinding | null> {
   const conf = node.files.readConf();
   // Corosync tells the cause to its own log only.
   const refusal =
     conf === null || status.engine === BUNDLED ? null : await startFault(layout, conf, 'corosync').catch(() => null);
   // Both engines say the same of a key.
-  const keys = refusal?.reason.includes(layout.authkey) === true ? readKeys(layout) : null;
+  const keys = conf !== null && refusal !== null && usesAuthkey(conf) ? readKeys(layout) : null;
   if (keys?.ok === false) return fault('engine', 'bad-key', keys.error);
   if (refusal !== null) return fault('engine', 'failed', refusal.reason);
   return endpointFault(await endpointFacts(node, status));

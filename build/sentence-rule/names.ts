@@ -4,7 +4,7 @@
 export type Shape = 'text' | 'texts';
 
 const NOUNS =
-  'advice|alarm|byHand|cause|clause|confirmation|detail|doNot|error|explanation|failure|headline|hint|label|lead|message|' +
+  'advice|alarm|byHand|cause|clause|confirmation|detail|doNot|effect|error|explanation|failure|headline|hint|label|lead|message|' +
   'note|notice|obstacle|problem|reason|refusal|remedy|sentence|summary|title|warning|why|whyNot';
 
 /** Matches `reason` and `lastReason`, and not `treason`. */
@@ -14,9 +14,9 @@ const endingIn = (nouns: string, suffix = ''): RegExp =>
 const ONE = endingIn(NOUNS);
 const SEVERAL = endingIn(NOUNS, 's');
 
-/** `stderr`, `output`, `toolError`, `aptOutput`, `journalMessage`. */
+/** `stderr`, `output`, `toolError`, `aptOutput`, `journalMessage`. A `sign` holds the words of a line of a log. */
 export const isToolOutput = (name: string): boolean =>
-  /^(?:stderr|stdout|output)$|^(?:tool|journal)[A-Z]|[a-z](?:Stderr|Stdout|Output)$/.test(name);
+  /^(?:stderr|stdout|output|sign)$|^(?:tool|journal)[A-Z]|[a-z](?:Stderr|Stdout|Output)$/.test(name);
 
 export function shapeOfName(name: string): Shape | null {
   if (isToolOutput(name)) return null;
@@ -25,7 +25,7 @@ export function shapeOfName(name: string): Shape | null {
 
 /** The field `text` is also that of a file. It is a sentence in these objects. */
 export const hasSentenceAsText = (owner: string): boolean =>
-  /(?:^r|R)emedy$|(?:^e|E)vidence$|(?:^f|F)ault$/.test(owner);
+  /(?:^r|R)emedy$|(?:^e|E)vidence$|(?:^f|F)ault$|^(?:reason|clause|headline)s?$/.test(owner);
 
 export const returnsSentence = (name: string): boolean =>
   /^(?:describe|explain|why)(?:[A-Z]|$)|Words$|^(?:sentence|message|reason)Of$|^(?:finding|remedy)Text$|Sentence$/.test(

@@ -63,9 +63,10 @@ export function listAddresses(nodes: readonly CardNode[], link: number, maxLengt
 }
 
 export function listNames(nodes: readonly CardNode[], maxLength: number): string[] {
-  const labels = nodes.map(({ label }) => label);
-  const short = shortNames(labels, maxLength);
-  return labels.map((label) => short.get(label) ?? label);
+  const names = nodes.map(({ label }) => label);
+  // eslint-disable-next-line local/no-parsed-sentence -- The label of a card is the name of its node.
+  const short = shortNames(names, maxLength);
+  return names.map((name) => short.get(name) ?? name);
 }
 
 const longest = (texts: readonly string[]): number => Math.max(0, ...texts.map(({ length }) => length));

@@ -1,11 +1,11 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
 import { NODE_STATES, type NodeStatus } from '../../agent/core/health/cluster/node-state.ts';
-import { capitalize } from '../../agent/core/typography.ts';
+import { matchesSearch } from '../../agent/core/search-text.ts';
+import { capitalize, toSentence } from '../../agent/core/typography.ts';
 import type { ClusterMember, ClusterView, LinkStatus, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { linkNames, listLinks, type BrokenPair } from '../words/member-links.ts';
 import { namesOnCards } from './short-names.ts';
-import { sentence } from '../words/health-words.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
 export interface NodeFacts {
@@ -53,7 +53,7 @@ export function nodeFacts(
   /** Says "Link 1 is down" only of the port that is faulty, and "Link 1 to pve2 is down" while either end may be. */
   const describeLinks = (member: ClusterMember): string | null => {
     const isDown = (links: readonly number[], towards = ''): string =>
-      sentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
+      toSentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
     const down = listLinks(member, 'down');
     if (down.length > 0) return isDown(down);
     const suspect = listLinks(member, 'suspect');
@@ -115,16 +115,16 @@ function stateOf(
   const { tone: own, words: label } = describeStatus(status);
   const fact = (tone: Tone, words: string, brief = words) => ({ tone, label, words, brief });
   const phrase = capitalize(NODE_STATES[status.state].phrase);
-  if (status.state === 'changing' && changing !== undefined) return fact(own, sentence(changing));
+  if (status.state === 'changing' && changing !== undefined) return fact(own, toSentence(changing));
   if (status.state === 'off') return fact(own, 'The node is off on purpose.', phrase);
-  if (status.why !== undefined) return fact(own, status.why, sentence(label));
+  if (status.why !== undefined) return fact(own, status.why, toSentence(label));
   if (trouble !== null) return fact('bad', '/etc/pve is not working.');
   if (runningVersion !== null && runningVersion !== configVersion) {
     const words = `This node is running configuration version ${runningVersion}. The other nodes are running version ${configVersion}.`;
     return fact('warn', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
   if (linkFault !== null) return fact('warn', linkFault);
-  if (machineFault !== undefined) return fact('warn', sentence(machineFault), findings?.[0]?.lead);
+  if (machineFault !== undefined) return fact('warn', toSentence(machineFault), findings?.[0]?.lead);
   return fact(own, phrase);
 }
 
@@ -159,11 +159,7 @@ export function sorted(nodes: readonly NodeFacts[], key: SortKey, descending: bo
 
 /** All words of the search must occur in the name, the address or the state. */
 export function matching(nodes: readonly NodeFacts[], search: string): readonly NodeFacts[] {
-  const wanted = search.toLowerCase().split(/\s+/).filter(Boolean);
-  return wanted.length === 0
-    ? nodes
-    : nodes.filter(({ name, address, label, words }) => {
-        const text = `${name} ${address} ${label} ${words}`.toLowerCase();
-        return wanted.every((word) => text.includes(word));
-      });
+  return nodes.filter(({ name, address, label, words }) =>
+    matchesSearch(`${name} ${address} ${label} ${words}`, search),
+  );
 }

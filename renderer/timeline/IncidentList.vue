@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { CircleCheck, CircleQuestionMark, SearchX } from '@lucide/vue';
 import { computed, nextTick, ref, useTemplateRef, watch } from 'vue';
+import { matchesSearch } from '../../agent/core/search-text.ts';
 import type { ClusterView, Explanation, Incident } from '../../electron/host/api.ts';
 import { route } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
@@ -34,10 +35,9 @@ const chosen = computed(() => incidentOf(all.value, chosenId.value));
 
 const matching = computed(() => {
   const { node = '', text = '' } = route.value.query;
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return all.value.filter(({ causes, nodes, summary }) => {
-    const whole = `${summary} ${causes.join(' ')} ${nodes.join(' ')}`.toLowerCase();
-    return (node === '' || nodes.includes(node)) && words.every((word) => whole.includes(word));
+    const whole = `${summary} ${causes.join(' ')} ${nodes.join(' ')}`;
+    return (node === '' || nodes.includes(node)) && matchesSearch(whole, text);
   });
 });
 const limit = ref(PAGE);

@@ -1,13 +1,13 @@
 <script setup lang="ts">
 import { Unlink } from '@lucide/vue';
 import { computed } from 'vue';
+import { toSentence } from '../../agent/core/typography.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { useNow } from '../design/environment.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Name from '../ui/Name.vue';
 import { hostWords } from '../words/host-words.ts';
 import { linkWords } from '../words/member-links.ts';
-import { sentence } from '../words/health-words.ts';
 import { bytes, clockTime, count, duration, shortDate } from '../words/time.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
@@ -78,7 +78,7 @@ const report = computed(() => fleet.reportOf(member.hostId));
         <dt>Reason</dt>
         <dd>
           {{ member.status.why
-          }}<span v-if="member.left && sentence(member.left.reason) !== member.status.why" class="sub"
+          }}<span v-if="member.left && toSentence(member.left.reason) !== member.status.why" class="sub"
             >Reported by the cluster: {{ member.left.reason }}</span
           >
         </dd></template

@@ -42,7 +42,7 @@ export function centreWords(
         : isSplitBrain(cluster)
           ? 'Split brain'
           : 'Quorate';
-  const tone = part === null ? clusterTone(cluster) : state === 'Quorate' ? 'good' : 'bad';
+  const tone = part === null ? clusterTone(cluster) : part.quorate && !isSplitBrain(cluster) ? 'good' : 'bad';
   if (needed === 0)
     return { tone, state, votes: cluster.facts.isPartial ? 'The votes are unknown' : NO_VOTES, needed: '' };
   const effect = effectOf(cluster, part);

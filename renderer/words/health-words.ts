@@ -5,7 +5,4 @@ import type { ClusterMember } from '../../electron/host/api.ts';
 /** `pve1, pve2 and 3 more`. */
 export const nameList = (members: readonly ClusterMember[]): string => listNames(members.map(({ name }) => name));
 
-export const sentence = (clause: string): string =>
-  `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${/[.!?]$/.test(clause) ? '' : '.'}`;
-
 export const SEVERITY_WORDS = { error: 'error', warning: 'warning', info: 'note' };

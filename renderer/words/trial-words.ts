@@ -2,9 +2,9 @@
 import { nameFormerVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import { describeLosses, type Loss } from '../../agent/core/health/baseline/compare.ts';
 import { counted } from '../../agent/core/counted.ts';
-import { lowerFirst } from '../../agent/core/typography.ts';
+import { lowerFirst, toSentence } from '../../agent/core/typography.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api.ts';
-import { nameList, sentence } from './health-words.ts';
+import { nameList } from './health-words.ts';
 import { linkNames } from './member-links.ts';
 
 /** A corosync.conf is on trial or is being rolled back. The nodes end that by themselves, so the page offers no repair. */
@@ -144,7 +144,9 @@ function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLos
       ? []
       : [`${nameList(apart)} ${apart.length === 1 ? 'is' : 'are'} running, but no longer in the cluster.`]),
     ...(silent.length === 0 ? [] : [`${nameList(silent)} left the cluster and cannot be reached.`]),
-    ...(linksLost.length === 0 ? [] : [sentence(`${linkNames(linksLost)} went down while the change was unconfirmed`)]),
+    ...(linksLost.length === 0
+      ? []
+      : [toSentence(`${linkNames(linksLost)} went down while the change was unconfirmed`)]),
     ...(gone.length > 0 && !cluster.quorum.quorate ? ['The cluster has no quorum.'] : []),
   ].join(' ');
 }

@@ -10,7 +10,12 @@ import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
 import { quote } from '../../core/shell-word.ts';
 import { withoutFullStop } from '../../core/typography.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { needsQDeviceVote, runPreflight } from '../../core/health/baseline/preflight.ts';
+import {
+  hasRollbackFault,
+  needsQDeviceVote,
+  runPreflight,
+  type Preflight,
+} from '../../core/health/baseline/preflight.ts';
 import { changesQDevice } from '../../core/health/baseline/promises.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
@@ -168,14 +173,15 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
       ({ name }) =>
         `${name} has not reported whether it can accept the file. The check is repeated when you apply the change.`,
     );
-  const preflight = runPreflight({
+  const known: Preflight = {
     before: present,
     after,
     method,
     nodes: inRing.map(({ name, nodeId }) => ({ name, facts: answers.get(nodeId)?.preflight ?? {} })),
     // The bundled engine has no client to restart.
     needsQDeviceVote: status.engine === 'corosync' && needsQDeviceVote(status),
-  });
+  };
+  const preflight = runPreflight(known);
   if (!preflight.ok) throw new RefusedByNode(withoutFullStop(preflight.error));
   const older = inRing.filter(({ nodeId }) => facts.get(nodeId)?.answersHealth !== true).map(({ name }) => name);
   const staleClients =
@@ -184,7 +190,11 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
           `The older agent on ${listed(older)} may not restart corosync-qdevice. Upgrade it first, or restart that service there.`,
         ]
       : [];
-  return { ...held.value, warnings: [...held.value.warnings, ...silent, ...preflight.value, ...staleClients] };
+  return {
+    ...held.value,
+    ...(hasRollbackFault(known) && { isRollbackUnsafe: true }),
+    warnings: [...held.value.warnings, ...silent, ...preflight.value, ...staleClients],
+  };
 }
 
 /** Plans by the text and the ring alone, and asks no other node. Rejects with a sentence that says why it cannot be done. */

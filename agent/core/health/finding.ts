@@ -268,11 +268,7 @@ export const remedyText = ({ byHand, confirmation, doNot, isTemporary, steps = [
 export const findingText = ({ message, remedy }: Finding<string>): string =>
   remedy === null ? message : `${message} ${remedyText(remedy)}`;
 
-export const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
-
 /** A sentence for each effect. What a node reports of itself only repeats the cause, so it is left out. */
 export const listEffects = ({ effects = [] }: Finding<string>): string[] => [
-  ...new Set(
-    effects.flatMap((effect) => [...(effect.isFromNode ? [] : [firstSentence(effect)]), ...listEffects(effect)]),
-  ),
+  ...new Set(effects.flatMap((effect) => [...(effect.isFromNode ? [] : [effect.lead]), ...listEffects(effect)])),
 ];

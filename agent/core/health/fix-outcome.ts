@@ -1,5 +1,6 @@
 /** Decides whether a fix has worked: its finding is gone, and its check passes. Repair and "Check again" share this. Pure. */
 import { listed } from '../conf/named-node.ts';
+import { withFullStop } from '../typography.ts';
 import type { CheckResult } from './checks/answers.ts';
 import { HA_FAILED } from './checks/ha-faults.ts';
 import type { Checkup } from './full-check/checkup.ts';
@@ -66,7 +67,7 @@ export function evaluateFix(
   const remaining = listFreshFindings(fresh).find((found) => isSameFault(target, found));
   if (remaining !== undefined) return { state: 'remains', finding: remaining };
   const reason = whyUnread(target, fresh);
-  if (reason !== null) return { state: 'unknown', reason: reason.replace(/\.?$/, '.') };
+  if (reason !== null) return { state: 'unknown', reason: withFullStop(reason) };
   if (target.check === null) return { state: 'fixed' };
 
   const { nodes, verdict } = fresh.assessment;

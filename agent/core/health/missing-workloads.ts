@@ -1,6 +1,7 @@
 /** Finds the workloads that should be running after an operation and are not, each with the reason and the next step. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
+import { withFullStop } from '../typography.ts';
 import type { CheckResult } from './checks/answers.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { findPacemaker } from './cluster/pacemaker.ts';
@@ -205,7 +206,7 @@ function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): Mi
     const reason = ran.has(id) ? `${id} was running before the operation.` : `${id} is set to start at boot.`;
     return {
       ids,
-      reason: failure === undefined ? reason : `${reason} Its start failed: ${failure.replace(/\.?$/, '.')}`,
+      reason: failure === undefined ? reason : `${reason} Its start failed: ${withFullStop(failure)}`,
       nextStep: `To start it, run "${formatStart(id)}" on ${name}.`,
       isPending: false,
     };

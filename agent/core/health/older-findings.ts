@@ -1,5 +1,5 @@
 /**
- * Turns what other releases send and store into typed findings. Up to 0.4.0 they gave only sentences, so this is the one file that
+ * Turns what other releases send and store into typed findings and fields. Up to 0.4.0 they gave only sentences, so this is the one file that
  * takes sentences of ours apart. Every finding from a report or from a stored health check passes it. Pure.
  */
 import { USE_REPAIR } from '../conf/repair-advice.ts';
@@ -194,7 +194,7 @@ function readRollbackReason(reason: string): RollbackCause {
   return { code, keys: reason.match(/\b(?:totem|nodelist|quorum|logging)(?:\.\w+)+/g) ?? [] };
 }
 
-/** Why a change was refused or rolled back, in a record of any release. */
+/** Why a change was refused or rolled back, in a record of any release. The rollback timer of an adopted node stores only a sentence. */
 export function rollbackCauseIn(ended: {
   readonly cause?: RollbackCause | undefined;
   readonly reason: string;
@@ -235,3 +235,6 @@ export const withoutFlags = (detail: string): string =>
     .replace(/(?:: pvecm qdevice setup ADDRESS| with "pvecm qdevice setup ADDRESS"\.)$/, '.')
     // Earlier agents said this of the nodes that lack it.
     .replace(/^(It|fence_\w+) is installed on /, '$1 will be installed on ');
+
+/** What the rollback timer reports beyond the success of an address change. It writes its report as one text. */
+export const remarksIn = (report: string): string => report.replace('The new addresses were kept.', '').trim();

@@ -1,4 +1,5 @@
 /** Puts an episode into words, with what ran at the time, what followed, and what to do. Each clause brings its own evidence. */
+import { capitalizeCommonWord } from '../typography.ts';
 import { chosen, evidenceLine, evidenceSilence, iso, unusualLines } from './evidence-lines.ts';
 import type { EvidenceLine, Incident, IncidentCause, RingState } from './incident.ts';
 import { withoutSecrets } from './lines/secrets.ts';
@@ -8,8 +9,8 @@ import { RingStates } from './ring-states.ts';
 import {
   causesOf,
   chainOf,
-  duration,
   hasLines,
+  lasted,
   listed,
   type Clause,
   type Episode,
@@ -41,7 +42,6 @@ const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-o
 /** These causes do not say what brought them about, so a command or a kernel error of the last half minute is quoted too. */
 const SHALLOW: readonly IncidentCause[] = ['link-down', 'stall', 'power-loss'];
 
-const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
   distinct(texts.filter((text) => typeof text === 'string')).join(' ') || null;
 
@@ -90,14 +90,7 @@ export class Describer {
     const during = this.#states.during(episode, before, untilMs);
     const isHarmless = causes.every((cause) => cause === 'restart' || cause === 'planned');
     const jobs = isHarmless ? null : this.#jobs(episode);
-    // Lines without a time are put a millisecond apart.
-    const headlines = chain
-      .map((one) => this.#headline(one))
-      .map((one) =>
-        timeline.lacks === 'time'
-          ? { ...one, text: one.text.replace(/ (?:for|in) (?:at \w+ )?(?:less than 1|\d+) s\b/, '') }
-          : one,
-      );
+    const headlines = chain.map((one) => this.#headline(one));
     const parts = chain.map((one, at) =>
       partOf(one, headlines[at]?.text ?? '', one === episode ? jobs?.text : undefined),
     );
@@ -150,7 +143,7 @@ export class Describer {
       headline: `${headlines.at(-1)?.text ?? ''}${split === null ? '' : ', with a split brain'}`,
       summary: [
         sentencesOf(parts),
-        followed && `${followed.replace(/^(?:the|there|any|no|quorum|writes) /, capital)}.`,
+        followed && `${capitalizeCommonWord(followed)}.`,
         ...gaps.map(
           ({ node, kind, first }) => kind === 'boot' && first === null && `The log of ${node} ends with a boot marker.`,
         ),
@@ -227,11 +220,9 @@ export class Describer {
     const be = nodes.length > 1 ? 'are' : 'is';
     if (isRemoved === true) return { text: `${who} and ${be} no longer in the cluster`, evidence };
     if (endMs < Infinity) {
-      const times =
-        dropOuts === undefined
-          ? `for ${isUnseen === true ? 'at most ' : ''}`
-          : `${dropOuts === 1 ? 'once' : `${dropOuts} times`} in `;
-      return { text: `${who} ${times}${duration(endMs - beginMs)}${where}`, evidence };
+      const times = dropOuts === undefined ? '' : ` ${dropOuts === 1 ? 'once' : `${dropOuts} times`}`;
+      const words = dropOuts !== undefined ? 'in' : isUnseen === true ? 'for at most' : 'for';
+      return { text: `${who}${times}${lasted(this.#timeline, words, endMs - beginMs)}${where}`, evidence };
     }
     // Only a log that was read just now shows how things stand.
     const [silence] = [...this.#timeline.logs.keys()].flatMap(
@@ -312,7 +303,8 @@ export class Describer {
         episode.dropOuts !== undefined)
         ? this.#states.keptQuorum(during.members, beginMs, untilMs, effect === null ? null : seen)
         : null;
-    if (kept !== null || !hasLines(losses) || effect?.endsWith('lost quorum') === true) return kept;
+    const isEffect = reasons.some(({ tellsQuorumLoss }) => tellsQuorumLoss);
+    if (kept !== null || !hasLines(losses) || isEffect) return kept;
     const isDown = reasons.some(({ causes, decide }) => decide === undefined && DOWN.includes(causes[0] ?? 'unknown'));
     const { listed: members, names } = this.#timeline.roster;
     const rest = names.filter((node) => !losers.includes(node) && !(isDown && nodes.includes(node)));

@@ -31,6 +31,8 @@ export interface ExplainOptions {
   readonly nodelist: readonly ConfNode[];
   /** Leaves out what was over before this time. */
   readonly sinceMs?: number | undefined;
+  /** The caller says itself which nodes have given no log, and why. */
+  readonly namesMissingLogs?: boolean;
 }
 
 export const REFUSALS = {
@@ -39,7 +41,12 @@ export const REFUSALS = {
   'no-log': 'has no lines with a journalctl or syslog timestamp.',
 } as const;
 
-function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { strangers, unnamed }: Roster): string[] {
+function notesOn(
+  files: readonly LogFile[],
+  nodes: readonly ExplainedNode[],
+  { strangers, unnamed }: Roster,
+  namesMissingLogs: boolean,
+): string[] {
   const missing = [
     ...nodes.filter(({ name, lines }) => lines === null && !unnamed.includes(name)).map(({ name }) => name),
     ...(unnamed.length > 0 ? [unnamed.length === 1 ? 'another node' : `${unnamed.length} other nodes`] : []),
@@ -47,7 +54,7 @@ function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { s
   return [
     ...files.flatMap(({ name, refusal }) => (refusal === null ? [] : `${name} ${REFUSALS[refusal]}`)),
     ...files.flatMap(({ name, losses }) => losses.map((loss) => `${name} ${loss}`)),
-    ...(missing.length > 0 ? [`There is no log from ${listed(missing)}.`] : []),
+    ...(missing.length > 0 && !namesMissingLogs ? [`There is no log from ${listed(missing)}.`] : []),
     ...strangers.map(
       (name) => `The log of ${name} was skipped: corosync.conf has no such node, and the log has no cluster messages.`,
     ),
@@ -76,7 +83,10 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
 }
 
 /** The files must have ended. Their entries get the corrected times, so they serve for one call. */
-export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infinity }: ExplainOptions): Explanation {
+export function explain(
+  files: readonly LogFile[],
+  { namesMissingLogs = false, nodelist, sinceMs = -Infinity }: ExplainOptions,
+): Explanation {
   const roster = rosterOf(files, nodelist);
   const ahead = correctClocks(roster.logs);
   const timeline = new Timeline(
@@ -104,6 +114,6 @@ export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infini
     ),
     unusual: episodes.length > 0 ? [] : unusualLines(loose),
     nodes,
-    notes: notesOn(files, nodes, roster),
+    notes: notesOn(files, nodes, roster, namesMissingLogs),
   };
 }

@@ -20,9 +20,7 @@ export function recoveries(timeline: Timeline, episode: Episode, cited: readonly
     effect === null ||
     has('fence', 'watchdog', 'sbd-late', 'quorum', 'left', 'peer') ||
     reasons[0]?.causes.includes('unknown');
-  const tellsBoot = [effect, ...reasons.map(({ text }) => text)].some((text) =>
-    /booted|started again/.test(text ?? ''),
-  );
+  const tellsBoot = reasons.some((reason) => reason.tellsBoot);
   const ofNode = (node: string): Clause[] => {
     const [boot] = timeline.find('boot', node, beginMs + 1, toMs);
     const [fed] = has('watchdog', 'sbd-late') ? timeline.find('fed', node, beginMs, boot?.timeMs ?? toMs) : [];

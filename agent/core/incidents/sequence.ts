@@ -1,4 +1,5 @@
 /** Orders the clauses of an incident by their times. No other file joins clauses with "then". */
+import { capitalizeCommonWord, lowerCommonWord } from '../typography.ts';
 import { listed, type Clause, type Episode, type Reason } from './rules/episode.ts';
 import { byTime } from './timeline/by-time.ts';
 
@@ -43,10 +44,7 @@ export function sentencesOf(parts: readonly Part[]): string {
   const sentences = parts.toSorted(byTime).map(({ timeMs, text, steps }, at) => {
     const joint = (steps[0]?.timeMs ?? timeMs) >= lastMs ? 'Then' : 'Meanwhile';
     lastMs = Math.max(lastMs, ...steps.map((step) => step.timeMs));
-    const start =
-      at === 0
-        ? text.replace(/^th(?=is node|e node of)/, 'Th')
-        : `${joint} ${text.replace(/^(?:The|Link|All) /, (word) => word.toLowerCase())}`;
+    const start = at === 0 ? capitalizeCommonWord(text) : `${joint} ${lowerCommonWord(text)}`;
     return `${start}: ${inSequence(steps, '; then ')}.`;
   });
   return sentences.join(' ');

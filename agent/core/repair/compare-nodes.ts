@@ -1,5 +1,6 @@
 /** Shows each node's files, running configuration and state side by side. */
 import { configVersionOf } from '../conf/index.ts';
+import { capitalize } from '../typography.ts';
 import { describeChanges, findErrors, haveSameSettings } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type RepairHost, type ServiceName } from './evidence.ts';
 import {
@@ -19,7 +20,7 @@ import {
 import { listNodes, type Roster } from './roster.ts';
 import { describeVersion } from './merge.ts';
 import type { FileComparison, NodeComparison } from './plan-types.ts';
-import { capitalize, describeService } from './services.ts';
+import { describeService } from './services.ts';
 
 const SERVICES: readonly ServiceName[] = ['corosync', 'pmxcfs', 'qdevice', 'pacemaker'];
 

@@ -20,9 +20,7 @@ export const splitAtHiddenKey = (text: string): string[] => text.split(/(?<=^[ \
 const findMissingProvider = (text: string, { dialect, kind }: ClusterEvidence): Diagnostic[] =>
   (kind !== 'pacemaker' && kind !== 'proxmox') || model(parse(text)).quorum.provider !== null
     ? []
-    : diagnose(text, { dialect }).filter(
-        ({ message, rule }) => rule === 'no-quorum' || message.includes('corosync_votequorum'),
-      );
+    : diagnose(text, { dialect }).filter(({ rule }) => rule === 'no-quorum');
 
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
 export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[] {
@@ -105,9 +103,7 @@ export const isCopyOf = (copy: string | null, text: string, evidence: ClusterEvi
   (isValid(copy, evidence) && haveSameSettings(copy, text) && configVersionOf(copy) === configVersionOf(text));
 
 export const describeChanges = (before: string, after: string, dialect: Dialect): string[] =>
-  plannedChanges(before, after, dialect).flatMap(({ sentence }) =>
-    sentence.includes('config_version') ? [] : sentence,
-  );
+  plannedChanges(before, after, dialect).flatMap(({ sentence, series }) => (series === 'version' ? [] : sentence));
 
 /** The configuration that each running host has loaded, by its id. A node of the bundled engine is missing when no file has its version. */
 export function recoverRunningConfs(evidence: ClusterEvidence): ReadonlyMap<string, string> {

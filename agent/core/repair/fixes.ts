@@ -167,7 +167,7 @@ export function withFixes(
     notes: keepsPlan
       ? plan.notes
       : plan.blockers
-          .filter((reason) => !hung.some((name) => reason.startsWith(`${name}: `)))
+          .filter((reason) => !plan.unread?.some(({ blocker, node }) => blocker === reason && hung.includes(node)))
           .map((reason) => `The rest of the repair cannot run yet: ${reason}`),
     warnings: [
       ...(keepsPlan ? plan.warnings : []),

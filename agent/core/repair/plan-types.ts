@@ -224,7 +224,7 @@ export interface Protection {
   readonly kept: readonly string[];
   readonly held: readonly string[];
   /** The administrator has to run commands on these. */
-  readonly byHand: readonly string[];
+  readonly manualNodes: readonly string[];
   /** The later steps of this plan let the held nodes rejoin. */
   readonly rejoins: boolean;
 }
@@ -254,6 +254,8 @@ export interface RepairPlan {
   readonly possibleSplit?: 'forced' | 'unseen';
   /** The reasons why the repair is refused. There are no steps while there are any. */
   readonly blockers: readonly string[];
+  /** The blockers that say what could not be read on a node. */
+  readonly unread?: readonly { readonly node: string; readonly blocker: string }[];
   /** The administrator can end a blocker by editing the proposed file. */
   readonly needsEdit?: true;
   readonly warnings: readonly string[];
@@ -273,5 +275,5 @@ export interface RepairPlan {
 
 /** The part of a plan that each of its subjects contributes. */
 export type Findings = Partial<
-  Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'needsEdit' | 'notes' | 'warnings'>
+  Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'needsEdit' | 'notes' | 'unread' | 'warnings'>
 >;

@@ -271,6 +271,7 @@ const combine = (parts: readonly Findings[]): Pick<RepairPlan, keyof Findings> =
   ...(parts.some(({ needsEdit }) => needsEdit) && { needsEdit: true }),
   causes: parts.flatMap(({ causes = [] }) => causes),
   blockers: parts.flatMap(({ blockers = [] }) => blockers),
+  unread: parts.flatMap(({ unread = [] }) => unread),
   warnings: parts.flatMap(({ warnings = [] }) => warnings),
   notes: parts.flatMap(({ notes = [] }) => notes),
   confirmations: parts.flatMap(({ confirmations = [] }) => confirmations),

@@ -79,13 +79,17 @@ export function checkPreconditions(
           ({ rule, severity }) => severity === 'error' && rule.startsWith('proxmox-'),
         );
   const hidden = evidence.isCaptured === true ? findHiddenParts(installed ?? '') : {};
+  const unread = all.hosts.flatMap((host) =>
+    listUnread(host).map((gap) => ({ node: nameOf(host), blocker: `${nameOf(host)}: ${gap}` })),
+  );
   return {
+    unread,
     blockers: [
       ...(hidden.blockers ?? []),
       ...(evidence.hasOpenTrial
         ? ['A corosync.conf change is still waiting for confirmation. Keep it or roll it back first.']
         : []),
-      ...all.hosts.flatMap((host) => listUnread(host).map((gap) => `${nameOf(host)}: ${gap}`)),
+      ...unread.map(({ blocker }) => blocker),
     ],
     ...(hidden.blockers?.length && { needsEdit: true }),
     warnings: [

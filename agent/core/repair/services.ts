@@ -2,6 +2,7 @@
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { hasSystemd, usesPacemaker } from '../health/observation/host-state.ts';
+import { capitalize } from '../typography.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
 import { nodeNames, correctionOn, type Member } from './roster.ts';
@@ -14,9 +15,6 @@ export function describeService(service: ServiceName, { dialect, kind }: Cluster
   if (service === 'qdevice') return 'the QDevice client';
   return service === 'pacemaker' ? 'Pacemaker' : UNITS[service];
 }
-
-export const capitalize = (text: string): string =>
-  /^(pve-|pmxcfs|sbd)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 
 export function listNeededServices(text: string, evidence: ClusterEvidence): ServiceName[] {
   const needsPacemaker = evidence.hosts.some((host) =>

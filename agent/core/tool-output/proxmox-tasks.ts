@@ -40,12 +40,12 @@ export function readFailedTasks(text: string): Record<string, FailedTask> {
   return Object.fromEntries(
     [...tasks].flatMap(([, sid = '', upid = '', type = '', log = '']) => {
       const lines = log.trim().split('\n');
-      const error = lines.find((line) => line.startsWith('TASK'));
+      const toolError = lines.find((line) => line.startsWith('TASK'));
       // qemu-server reports only the exit code of QEMU, which has printed its reason before.
-      const ofQemu = error?.includes('QEMU exited with code')
+      const ofQemu = toolError?.includes('QEMU exited with code')
         ? lines.findLast((line) => line.startsWith('kvm: ') && !line.includes(' warning: '))
         : undefined;
-      const line = ofQemu ?? error;
+      const line = ofQemu ?? toolError;
       if (line === undefined) return [];
       const operation = type.endsWith('start') ? 'start' : 'stop';
       return [[sid, { upid, operation, tool: ofQemu === undefined ? type : 'kvm', text: withoutSecrets(line) }]];

@@ -20,6 +20,7 @@ import { describeTopology } from '../../../agent/core/health/topology/topology.t
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { withDiagnosedPorts } from '../../../agent/core/repair/diagnosis.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
+import { withFullStop } from '../../../agent/core/typography.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState, DiagnosisState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
 import { resetOf } from './health.ts';
@@ -279,7 +280,7 @@ function describeNode(
 function troubleOf({ faults: [first] }: AssessedNode, own: Member | null, cause?: string): ClusterMember['trouble'] {
   if (first?.part !== 'engine' && first?.part !== 'files') return null;
   const told = own && troubleOn(own);
-  return { part: first.part, reason: cause ?? sentence(told?.part === first.part ? told.reason : first.summary) };
+  return { part: first.part, reason: cause ?? withFullStop(told?.part === first.part ? told.reason : first.summary) };
 }
 
 function withInterface(
@@ -301,8 +302,6 @@ function votesWords({ state, quorum }: EngineStatus, live: boolean, isPartial = 
     : `No quorum: ${totalVotes} of ${counted(expectedVotes, 'vote')}, ${quorum.quorum} needed.`;
   return live ? votes : `Last known: ${votes}`;
 }
-
-const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${words}.`);
 
 /** Returns the report of the node that would roll back first. */
 function openFirewallChange(seen: readonly Member[]): NonNullable<ClusterState['firewallChange']> | null {

@@ -1,7 +1,7 @@
 /** Faults that a running Corosync does not notice until it reads its file again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldAgainstMachines } from '../../../agent/core/changes/edit-conf/plan.ts';
+import { heldAgainstMachines, type ApplyPlan } from '../../../agent/core/changes/edit-conf/plan.ts';
 import { methodOf, type Method } from '../../../agent/core/conf/effects.ts';
 import { newConf, plannedChanges, setValue, type Machine } from '../../../agent/core/conf/index.ts';
 import { hasSafeRollback } from '../../../agent/core/health/baseline/preflight.ts';
@@ -33,8 +33,8 @@ const machinesWith = (wrong: string): Machine[] =>
   }));
 
 const check = (text: string, method: Method, wrong: string) =>
-  heldAgainstMachines(
-    { text, method, warnings: [] as readonly string[] },
+  heldAgainstMachines<Pick<ApplyPlan, 'isRollbackUnsafe' | 'method' | 'text' | 'warnings'>>(
+    { text, method, warnings: [] },
     { running: byName, dialect: 'corosync3', machines: machinesWith(wrong) },
   );
 

@@ -174,7 +174,11 @@ test('a fact that a hung service hides is no obstacle beside the fix of that ser
   const findings = [createFinding('pmxcfs-gave-up', 'configuration')];
   const logins = new Map(evidence.hosts.map((host, index) => [`n${index + 1}`, host]));
   const { notes } = withFixes(
-    { ...cluster.plan({}, evidence), blockers },
+    {
+      ...cluster.plan({}, evidence),
+      blockers,
+      unread: blockers.map((blocker, at) => ({ node: `n${at + 2}`, blocker })),
+    },
     { findings, news: [], logins },
     {},
     evidence,

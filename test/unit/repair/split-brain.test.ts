@@ -92,7 +92,7 @@ for (const kind of ['proxmox', 'pacemaker'] as const)
           ['n1', 'forced', ['of n1']],
         ],
       );
-      assert.deepEqual(protection, { kept: ['n2', 'n3'], held: ['n1'], byHand: [], rejoins: false });
+      assert.deepEqual(protection, { kept: ['n2', 'n3'], held: ['n1'], manualNodes: [], rejoins: false });
     });
 
     test('the approval holds while both sides go on writing', () => {
@@ -238,7 +238,7 @@ describe('beside a forced quorum', () => {
     const withTieBreaker = forced('proxmox', 2, (text) => text.replace('quorum {', '$&\n  auto_tie_breaker: 1'));
     for (const cluster of [unreachable, withQDevice, withTieBreaker])
       assert.deepEqual(cluster.plan().protection?.held, ['n2']);
-    assert.deepEqual(unreachable.plan().protection?.byHand, ['n3']);
+    assert.deepEqual(unreachable.plan().protection?.manualNodes, ['n3']);
   });
 
   test('the plan says what would run twice, and what a watchdog, DLM or an older agent changes', () => {

@@ -81,6 +81,8 @@ export interface ApplyPlan extends WithDependents {
   readonly warnings: readonly string[];
   /** The warnings that repeat `findings`, with their rules, and the one that repeats `method`, with none. Missing from older agents. */
   readonly repeats?: readonly { readonly warning: string; readonly rules: readonly string[] }[];
+  /** The present file would not work after a restart. A warning gives the reasons. */
+  readonly isRollbackUnsafe?: true;
   /** The cluster's file has changed since the person opened it, and `text` contains both changes. */
   readonly merged: boolean;
 }
@@ -211,7 +213,7 @@ function confFactsOf({ fencing, hasTree, off = [], pacemaker = false, proxmox = 
 const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;
 
 /** Refuses a plan that the machines rule out, and adds what else they show to its warnings. */
-export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'method' | 'text' | 'warnings'>>(
+export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'isRollbackUnsafe' | 'method' | 'text' | 'warnings'>>(
   plan: Plan,
   cluster: Parameters<typeof diagnoseMachines>[1],
 ): Result<Plan, string> {
@@ -222,7 +224,11 @@ export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'method' | 'tex
   if (refusals.length > 0) return err(refusals.slice(0, 5).map(refusalOf).join('. '));
   const rollbackFaults = findLoadFaults(cluster.running, cluster, restarts).map(({ message }) => message);
   const rollback = rollbackFaults.length === 0 ? [] : [`${NO_SAFE_ROLLBACK} ${rollbackFaults.slice(0, 5).join(' ')}`];
-  return ok({ ...plan, warnings: [...new Set([...rollback, ...plan.warnings, ...found.map(onLine)])] });
+  return ok({
+    ...plan,
+    ...(rollback.length > 0 && { isRollbackUnsafe: true }),
+    warnings: [...new Set([...rollback, ...plan.warnings, ...found.map(onLine)])],
+  });
 }
 
 /** Higher than every number that any node has had: a returning node must not mistake one file for another. */

@@ -107,7 +107,9 @@ const refuseOtherEncryption: Rule = ({ next, node, old }) => {
 
 /** The returning node is updated by a reload, and a restart of the others would wait for it under wait_for_all. */
 const refuseRestart: Rule = ({ dialect, node: { name }, oldText, text }) => {
-  const restart = plannedChanges(oldText, text, dialect).find(({ effect }) => effect.endsWith('restart'));
+  const restart = plannedChanges(oldText, text, dialect).find(
+    ({ effect }) => effect === 'rolling-restart' || effect === 'whole-restart',
+  );
   if (restart !== undefined)
     return `This change needs a restart of the cluster engine, in which ${name} must take part. ${restart.sentence}`;
   const changes = changesBetween(parse(oldText), parse(text));

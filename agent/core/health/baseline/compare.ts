@@ -1,6 +1,7 @@
 /** The one comparison that decides whether a change may be kept and whether its rollback is complete, on every kind of cluster. */
 import { listed } from '../../conf/named-node.ts';
 import { hasOrHave, isOrAre } from '../../counted.ts';
+import { withFullStop } from '../../typography.ts';
 import type { Promises } from './promises.ts';
 import type { ClusterSnapshot, NodeSnapshot } from './snapshot.ts';
 import { describeStoppedResource, findStopped, keyOfWorkload } from './workloads.ts';
@@ -321,7 +322,7 @@ const checkSettings: Check = ({ now }) => {
     ({ reason }) => reason,
   );
   const text = [...byReason]
-    .map(([reason, nodes]) => `On ${listed(nodes.map(({ name }) => name))}: ${reason.replace(/\.?$/, '.')}`)
+    .map(([reason, nodes]) => `On ${listed(nodes.map(({ name }) => name))}: ${withFullStop(reason)}`)
     .join(' ');
   return text === ''
     ? null

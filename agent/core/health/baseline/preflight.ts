@@ -5,6 +5,7 @@ import { listed } from '../../conf/named-node.ts';
 import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
 import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { withFullStop } from '../../typography.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import { changesQDevice } from './promises.ts';
 
@@ -38,7 +39,7 @@ type Rule = (preflight: Preflight) => string | null;
 
 const describeFaults = ({ nodes }: Preflight, field: 'newFileFault' | 'rollbackFault'): string | null =>
   groupsBy(nodes, ({ facts }) => facts[field] ?? null)
-    .map(([fault, names]) => `${listed(names)}: ${fault.replace(/\.?$/, '.')}`)
+    .map(([fault, names]) => `${listed(names)}: ${withFullStop(fault)}`)
     .join(' ') || null;
 
 const refuseFileThatCannotStart: Rule = (preflight) => describeFaults(preflight, 'newFileFault');
@@ -106,8 +107,9 @@ const RULES: readonly Rule[] = [
 export const NO_SAFE_ROLLBACK =
   'No safe rollback: the current configuration would not work after a restart, so the new file may remain in effect even if you do not confirm the change.';
 
-export const hasSafeRollback = ({ warnings }: { readonly warnings: readonly string[] }): boolean =>
-  !warnings.some((warning) => warning.startsWith(NO_SAFE_ROLLBACK));
+export const hasSafeRollback = (plan: { readonly isRollbackUnsafe?: true }): boolean => plan.isRollbackUnsafe !== true;
+
+export const hasRollbackFault = (preflight: Preflight): boolean => describeFaults(preflight, 'rollbackFault') !== null;
 
 /** Returns the warnings for the plan, or why the change is refused. */
 export function runPreflight(preflight: Preflight): Result<string[], string> {

@@ -61,11 +61,11 @@ export const mayBeRejected = (before: string, after: string): boolean => listCan
 
 /** Returns a sentence for each setting of the change that knet has rejected. `log`: the output of `corosyncLogScript`. */
 export function findRejections(log: string, before: string, after: string): string[] {
-  const messages = log.split('\n').flatMap((line) => /\[TOTEM *\] (.*)/.exec(line)?.[1] ?? []);
+  const output = log.split('\n').flatMap((line) => /\[TOTEM *\] (.*)/.exec(line)?.[1] ?? []);
   return listCandidates(before, after).flatMap(({ message, settings }) => {
-    const found = messages.find((text) => message.test(text));
+    const found = output.find((text) => message.test(text));
     // Without the node, so that all nodes report the same sentence.
-    const reason = found?.replace(/ for node(id)? \d+,?/, ' for').trim();
-    return reason === undefined ? [] : `knet has rejected ${settings.join(', ')} (${reason}).`;
+    const toolError = found?.replace(/ for node(id)? \d+,?/, ' for').trim();
+    return toolError === undefined ? [] : `knet has rejected ${settings.join(', ')} (${toolError}).`;
   });
 }

@@ -1,6 +1,6 @@
 /** The answers of the six checks. A check asks the cluster's own tools whether the cluster does its job. */
 import type { Facts } from '../cluster/facts.ts';
-import { firstSentence, CHECK_IDS, type CheckId, type Finding } from '../finding.ts';
+import { CHECK_IDS, type CheckId, type Finding } from '../finding.ts';
 
 /** The worst first. `off`: an administrator has switched it off, or it does not apply. */
 const ANSWERS = ['no', 'unknown', 'yes', 'off'] as const;
@@ -42,10 +42,7 @@ function listResults(found: Finding, cause?: Finding): CheckResult[] {
   const below = effects.flatMap((effect) => listResults(effect, found));
   if (check === undefined || impact === 'advice') return below;
   const answer = impact === 'unknown' || impact === 'off' ? impact : 'no';
-  return [
-    { check, answer, subjects, message, finding: found, ...(cause && { cause: firstSentence(cause) }) },
-    ...below,
-  ];
+  return [{ check, answer, subjects, message, finding: found, ...(cause && { cause: cause.lead }) }, ...below];
 }
 
 /** Adds the findings that the results do not have yet. Nothing counts as passed where a finding says otherwise. */

@@ -118,7 +118,7 @@ function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
   return [...groups.values()].map((failed) => {
     const sources = [...new Set(failed.map(({ from }) => from))];
     const targets = [...new Set(failed.map(({ node }) => node))];
-    const said = failed.map(({ error }) => error).join();
+    const stderr = failed.map(({ error }) => error).join();
     const { error: text, from: node } = failed[0] ?? {};
     const way = targets.length > 1 ? `from ${listed(sources)}` : `to ${listed(targets)}`;
     return reportFault(LOGIN_FAILED, {
@@ -128,8 +128,8 @@ function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
       ...(node && text && { quote: { node, tool: 'ssh', text } }),
       remedy:
         targets.length > 1
-          ? adviseOnSource(listed(sources), targets, said)
-          : adviseOnLogin(facts, listed(targets), sources, said),
+          ? adviseOnSource(listed(sources), targets, stderr)
+          : adviseOnLogin(facts, listed(targets), sources, stderr),
     });
   });
 }

@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
+import { withFullStop } from '../../typography.ts';
 import { quoteAction } from '../pacemaker/agent-words.ts';
 import { ofResources } from '../pacemaker/lookup.ts';
 import { OBSTACLES, OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
@@ -43,12 +44,13 @@ const NODE_STATES: Readonly<Record<string, string>> = {
 };
 
 /** crm_simulate adds the agent's exit reason in parentheses. */
-const toExitStatus = (result: string): string => result.replace(/ \(.*/, '');
+const toExitStatus = (output: string): string => output.replace(/ \(.*/, '');
 
 function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly string[]): string {
   const names = listSome(nodes);
   const clauses = {
     'fail-count': `${resource} has reached its failure limit on ${names}`,
+    // eslint-disable-next-line local/no-parsed-sentence -- The detail of a probe is the output of crm_simulate.
     probe: `the probe of ${resource} on ${names} has answered "${toExitStatus(detail)}"`,
     ban: `${resource} is banned from ${names}`,
     condition: `the rule ${detail} keeps ${resource} off ${names}`,
@@ -64,6 +66,7 @@ function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly 
 /** Obstacles with the same key differ only in their nodes. Permanent constraints count as one, whatever their ids. */
 export function keyOfObstacle({ detail, kind, resource }: Obstacle): string {
   if (kind === 'unavailable') return `${kind} ${detail}`;
+  // eslint-disable-next-line local/no-parsed-sentence -- The detail of a probe is the output of crm_simulate.
   if (kind === 'probe') return `${kind} ${resource} ${toExitStatus(detail)}`;
   return `${kind} ${resource} ${kind === 'condition' || detail === OPT_IN ? detail : ''}`;
 }
@@ -112,9 +115,10 @@ export function citeFailure(
   const failed = `The ${operation} of ${resource} on ${node} failed`;
   return {
     detail:
+      // eslint-disable-next-line local/no-parsed-sentence -- The reason of a failure is the output of crm_mon.
       said !== undefined && (said.text === reason || SAYS_NOTHING.test(reason))
         ? `${failed}.`
-        : `${failed}: ${reason.replace(/\.?$/, '.')}`,
+        : `${failed}: ${withFullStop(reason)}`,
     ...(said && { quote: said }),
   };
 }

@@ -5,6 +5,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
+import { withFullStop } from '../../typography.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { clockOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -125,7 +126,7 @@ const KEPT_MS = 35 * DAY_MS;
 const REPEATED_MS = 8 * DAY_MS;
 
 const utc = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-const asSentence = (text: string): string => `${text.trim().replace(/\s+/g, ' ').slice(0, 400).replace(/\.$/, '')}.`;
+const shorten = (toolError: string): string => withFullStop(toolError.trim().replace(/\s+/g, ' ').slice(0, 400));
 
 /** A guest may have migrated since its failure, so the backups of all nodes count. */
 function findFailedBackups(hosts: Hosts): Occurrence[] {
@@ -139,10 +140,11 @@ function findFailedBackups(hosts: Hosts): Occurrence[] {
     )
     .sort((a, b) => b.endMs - a.endMs);
   const made = all.filter(({ error }) => error === null);
-  const open = all.filter(({ ageMs, endMs, error, isGone, node, storage, vmid }) => {
+  const open = all.filter(({ ageMs, endMs, error: toolError, isGone, node, storage, vmid }) => {
     const isOld = ageMs > REPEATED_MS;
     // A job that names a destroyed guest fails at every run.
-    if (error === null || ageMs > KEPT_MS || (isGone && (isOld || !error.includes('unable to find VM')))) return false;
+    if (toolError === null || ageMs > KEPT_MS || (isGone && (isOld || !toolError.includes('unable to find VM'))))
+      return false;
     return !made.some(
       (later) =>
         later.endMs > endMs &&
@@ -161,7 +163,7 @@ function findFailedBackups(hosts: Hosts): Occurrence[] {
       nodes: [node],
       evidence: own.map(({ endMs, error, storage, vmid }) => ({
         node,
-        text: `${vmid === null ? 'The job' : `Guest ${vmid}`}${storage === null ? '' : ` to ${storage}`}, ${utc(endMs)}: ${asSentence(error ?? '')}`,
+        text: `${vmid === null ? 'The job' : `Guest ${vmid}`}${storage === null ? '' : ` to ${storage}`}, ${utc(endMs)}: ${shorten(error ?? '')}`,
       })),
       remedy: {
         text: `Read the task log on ${node}, fix the cause, and run the backup job again.${own.some(({ isGone }) => isGone) ? ' Remove the guests that no longer exist from the job.' : ''}`,
@@ -181,7 +183,7 @@ const findFailedReplication = (hosts: Hosts): Occurrence[] =>
         nodes: [node],
         evidence: jobs.map(({ error, failures, id, lastSyncMs }) => ({
           node,
-          text: `Job ${id} has failed ${counted(failures, 'time')}, and ${lastSyncMs === null ? 'has never succeeded' : `last succeeded at ${utc(lastSyncMs)}`}: ${asSentence(error)}`,
+          text: `Job ${id} has failed ${counted(failures, 'time')}, and ${lastSyncMs === null ? 'has never succeeded' : `last succeeded at ${utc(lastSyncMs)}`}: ${shorten(error)}`,
         })),
         remedy: {
           text: `Check that ${target} is reachable and has the same storage, with enough free space. Proxmox VE retries within 30 minutes.`,

@@ -179,9 +179,9 @@ function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[]
 }
 
 /** `error`: that of the task, if it is known. A backup or snapshot that is interrupted leaves its lock (check_lock in AbstractConfig.pm). */
-function adviseOnError(services: readonly PlacedService[], error: string | undefined): string {
-  if (error === undefined) return 'Find the cause in the log of pve-ha-lrm or in the task log, and correct it.';
-  const [, kind, lock] = /\b(VM|CT) is locked \(([\w-]+)\)/.exec(error) ?? [];
+function adviseOnError(services: readonly PlacedService[], toolError: string | undefined): string {
+  if (toolError === undefined) return 'Find the cause in the log of pve-ha-lrm or in the task log, and correct it.';
+  const [, kind, lock] = /\b(VM|CT) is locked \(([\w-]+)\)/.exec(toolError) ?? [];
   if (lock === undefined) return 'Correct the cause of this error.';
   const commands = services.map(({ sid }) => `"${kind === 'VM' ? 'qm' : 'pct'} unlock ${sid.slice('vm:'.length)}"`);
   return `If the task that set the lock "${lock}" is no longer running, run ${listed(commands)} on ${services[0]?.node}.`;

@@ -1,6 +1,6 @@
 /** A health check: the assessment of a cluster whose observations also have the facts that are collected on demand. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { lowerFirst } from '../../typography.ts';
+import { lowerFirst, withFullStop } from '../../typography.ts';
 import { assessCluster, type ObservedCluster } from '../cluster/assess.ts';
 import type { ObservedHost } from '../cluster/identify.ts';
 import { entryOf } from '../faults/catalogue.ts';
@@ -94,13 +94,12 @@ export function verdictWords({ findings }: Pick<Checkup, 'findings'>): string {
 
 /** A sentence for each node that did not answer, and for each check that could not be made. */
 export function uncheckedWords({ silent, unchecked }: Pick<Checkup, 'silent' | 'unchecked'>): string[] {
-  const sentence = (clause: string): string => `${clause.replace(/\.$/, '')}.`;
   const same = [...Map.groupBy(unchecked, ({ check, reason }) => `${check} ${reason}`).values()];
   return [
-    ...silent.map(({ name, reason }) => sentence(`All checks on ${name}: ${reason}`)),
+    ...silent.map(({ name, reason }) => withFullStop(`All checks on ${name}: ${reason}`)),
     ...same.flatMap(([first, ...more]) => {
       if (first === undefined) return [];
-      return sentence(`On ${listed([first, ...more].map(({ node }) => node))}, ${first.check}: ${first.reason}`);
+      return withFullStop(`On ${listed([first, ...more].map(({ node }) => node))}, ${first.check}: ${first.reason}`);
     }),
   ];
 }

@@ -236,12 +236,12 @@ function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook'], is
     return describe(service, reason, command, advice);
   };
   const iptables = isIpv6 ? 'ip6tables' : 'iptables';
-  const reason = findIptablesDrop(network.firewall[iptables] ?? '', packet, isGuess);
-  if (reason?.includes('PVEFW') === true) return describeProxmox('pve-firewall', reason);
-  if (reason !== null)
+  const iptablesOutput = findIptablesDrop(network.firewall[iptables] ?? '', packet, isGuess);
+  if (iptablesOutput?.includes('PVEFW') === true) return describeProxmox('pve-firewall', iptablesOutput);
+  if (iptablesOutput !== null)
     return describe(
       iptables,
-      reason,
+      iptablesOutput,
       `${iptables} -I ${hook.toUpperCase()} -p udp ${isInput ? '-s' : '-d'} ${subnet} --dport ${port} -j ACCEPT`,
     );
   const [drop] = findNftDrops(network.firewall.nftables ?? '', packet, isGuess);

@@ -1,4 +1,5 @@
 /** Finds the one reason why a node does not take part in its cluster. The command line, the app and the log show the same one. */
+import { withoutFullStop } from '../../typography.ts';
 import { damageIn, serviceEndIn } from '../older-findings.ts';
 import { ACTIVATING, type ProcessFacts, type ProgramFacts, type ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
@@ -80,7 +81,7 @@ function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
   }
   // Without quorum it is read-only everywhere, which is no fault of this node.
   const isOwnFault = status.quorum.quorate && synced && writability.kind === 'read-only' && !stores?.faults.length;
-  return isOwnFault ? fault('files', 'read-only', writability.reason.replace(/\.$/, '')) : null;
+  return isOwnFault ? fault('files', 'read-only', withoutFullStop(writability.reason)) : null;
 }
 
 /** pmxcfs exits at each start, so the state of its service changes all the time and tells nothing. */

@@ -1,6 +1,7 @@
 /** Rules that say why the engine of a node does not meet the others. */
 import { plannedChanges } from '../../conf/index.ts';
 import { quote } from '../../shell-word.ts';
+import { withoutFullStop } from '../../typography.ts';
 import type { EndpointFacts, PeerAnswer, PeerFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 
@@ -59,7 +60,7 @@ function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: 
   if (theirs === null) return null;
   const [difference] = plannedChanges(theirs, conf).filter(({ effect }) => effect !== 'none');
   if (difference !== undefined) {
-    const cause = `${confPath} on this node differs from the one on ${name} (${difference.sentence.replace(/\.$/, '')})`;
+    const cause = `${confPath} on this node differs from the one on ${name} (${withoutFullStop(difference.sentence)})`;
     return fault('ring', 'conf-differs', cause, `copy the file from that node, then run "${restart}"`);
   }
   if (!linksAreDown) return null;

@@ -1,6 +1,7 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
 import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
+import { withFullStop } from '../../typography.ts';
 import { valueOf, NOT_COLLECTED, type Observation } from './observation.ts';
 import { majorOf, type AdoptedManager, type Major } from './versions.ts';
 
@@ -126,7 +127,7 @@ export const listGaps = (
   names.flatMap((name) => {
     const fact = observation[name];
     if (fact.state !== 'unreadable' || fact.reason === NOT_COLLECTED) return [];
-    return `${SUBJECTS[name]}: ${fact.reason.replace(/[.!?]?$/, '.')}`;
+    return `${SUBJECTS[name]}: ${withFullStop(fact.reason)}`;
   });
 
 /** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but corosync-quorumtool fails. */

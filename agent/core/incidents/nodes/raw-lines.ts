@@ -1,4 +1,5 @@
 /** Searches the lines of all nodes, on the corrected clock. */
+import { matchesSearch } from '../../search-text.ts';
 import type { EvidenceLine, ExplainedNode } from '../incident.ts';
 import { eachLine } from '../lines/lines-around.ts';
 import { copyOf } from '../lines/split-lines.ts';
@@ -30,7 +31,6 @@ export async function findLines(
   query: LineQuery,
   nowMs: number,
 ): Promise<FoundLines> {
-  const words = query.text.toLowerCase().split(/\s+/).filter(Boolean);
   let found: { timeMs: number; node: string; program: string; text: string }[] = [];
   let more = false;
   const trim = (): void => {
@@ -49,8 +49,7 @@ export async function findLines(
     await eachLine(logText(log), nowMs, ({ timeMs: loggedMs, program, message }) => {
       const timeMs = loggedMs - aheadMs;
       if (timeMs < query.sinceMs || timeMs > (query.untilMs ?? Infinity)) return;
-      const whole = words.length === 0 ? '' : `${program}: ${message}`.toLowerCase();
-      if (!words.every((word) => whole.includes(word))) return;
+      if (query.text !== '' && !matchesSearch(`${program}: ${message}`, query.text)) return;
       if (found.push({ timeMs, node: log.node, program, text: message }) > query.most + 20_000) trim();
     });
   }

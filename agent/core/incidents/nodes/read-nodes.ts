@@ -1,5 +1,6 @@
 /** Reads the logs of a cluster's nodes. The caller brings the way to each node: ssh for `pvecm`, its connections for the app. */
 import { messageOf } from '../../result.ts';
+import { withoutFullStop } from '../../typography.ts';
 import { explain, type ExplainOptions } from '../explain.ts';
 import type { Explanation } from '../incident.ts';
 import { gunzipped } from '../../intake/gunzip.ts';
@@ -71,7 +72,7 @@ async function readNode({ node, run, before }: LogSource, sinceMs: number): Prom
       failure: null,
     };
   } catch (error) {
-    const failure = messageOf(error).replace(/\.$/, '') || 'its response is invalid';
+    const failure = withoutFullStop(messageOf(error)) || 'its response is invalid';
     return {
       ...(before ?? { node, sinceMs, journal: [], files: null, cursor: null, isCut: false, isBusy: false }),
       failure,
@@ -120,13 +121,9 @@ export async function explainNodes(
     for await (const chunk of textOf(one)) file.write(chunk);
     files.push(file.end());
   }
-  const explanation = explain(files, options);
-  const isNamed = logs.some(({ files: read }) => read === null);
+  const explanation = explain(files, { ...options, namesMissingLogs: logs.some(({ files: read }) => read === null) });
   return {
     ...explanation,
-    notes: [
-      ...readingNotes(logs),
-      ...explanation.notes.filter((note) => !isNamed || !note.startsWith('There is no log')),
-    ],
+    notes: [...readingNotes(logs), ...explanation.notes],
   };
 }

@@ -1,7 +1,7 @@
 /** Tells what Ringmaster did itself as that. A change explains only the kind of trouble that it is known to make. */
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
-import type { SignOf } from '../signs/sign.ts';
+import { REMOVED_ITSELF, type SignOf } from '../signs/sign.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, duration, listed, type Episode } from './episode.ts';
 
@@ -125,9 +125,17 @@ function planned(timeline: Timeline, line: Entry<'change'>, own: readonly Episod
     nodes,
     beginMs,
     endMs,
-    effect: `Ringmaster ${name.replace(/ it from /, ` ${line.node} from `)}`,
+    effect: `Ringmaster ${name === REMOVED_ITSELF ? `removed ${line.node} from the cluster` : name}`,
     ...(wasOut && { dropOuts: 1 }),
-    reasons: [{ causes: isRestart ? ['restart', 'planned'] : ['planned'], text, remedy: null, evidence: [line] }],
+    reasons: [
+      {
+        causes: isRestart ? ['restart', 'planned'] : ['planned'],
+        text,
+        remedy: null,
+        evidence: [line],
+        tellsBoot: change === 'maintenance',
+      },
+    ],
     evidence: own.flatMap((one) => [...one.evidence, ...one.reasons.flatMap(({ evidence }) => evidence)]),
   };
 }

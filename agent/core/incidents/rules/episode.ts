@@ -4,6 +4,7 @@ import type { Entry } from '../log-file.ts';
 import type { SignKind } from '../signs/sign.ts';
 import type { Silence } from '../timeline/coverage.ts';
 import { distinct, lastMsOf, placeOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 
 /** At least one line. */
 export type Lines<Kind extends SignKind = SignKind> = readonly [Entry<Kind>, ...Entry<Kind>[]];
@@ -22,6 +23,10 @@ export interface Clause {
 /** Its text is about one node. */
 export interface Reason extends Clause {
   readonly causes: readonly IncidentCause[];
+  /** It, or the effect of its episode, says that the node has booted or started again. */
+  readonly tellsBoot?: boolean;
+  /** The effect of its episode is the loss of quorum itself. */
+  readonly tellsQuorumLoss?: true;
   /** The clause for several nodes. Without it, each node has an incident of its own. */
   readonly plural?: string;
   /** The nodes that it is about, where the episode has others too. */
@@ -42,6 +47,8 @@ export interface Reason extends Clause {
 
 export interface Episode {
   readonly nodes: readonly string[];
+  /** The parts of an effect that begins with the numbers of links. */
+  readonly linkEffect?: { readonly numbers: readonly number[]; readonly rest: string };
   /** The other end of the one path that has failed. It has stayed in the ring. */
   readonly peer?: string;
   readonly beginMs: number;
@@ -176,3 +183,7 @@ export function duration(ms: number): string {
 
 export const listed = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
+
+/** ` for 5 s`, to follow an effect. '' for lines without a time, which are put a millisecond apart. */
+export const lasted = ({ lacks }: Pick<Timeline, 'lacks'>, words: string, ms: number): string =>
+  lacks === 'time' ? '' : ` ${words} ${duration(ms)}`;

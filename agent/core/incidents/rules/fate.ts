@@ -253,7 +253,7 @@ function vanished(
     // A start after a fencing is its effect, and says nothing on why the node had dropped out.
     if (orders.length > 0) return reasons.noLog(node, [seen, ...failures]);
     if (boot.length > 0 && failures.length > 0) return reasons.mayHaveLostPower(what, [start, ...failures]);
-    return reasons.unexplained(`it ${what} again`, [start], `they ${what} again`);
+    return { ...reasons.unexplained(`it ${what} again`, [start], `they ${what} again`), tellsBoot: true };
   }
   const watcher = withoutEnd(timeline, node, onsetMs, start.timeMs);
   if (wentOn && (start.sign.kind === 'boot' || isFenced)) {
@@ -423,7 +423,7 @@ export function resetDuring(
     Math.min(splitMs, timeline.lastLineMs(node, boot[0].timeMs - BOOT_LINES_MS) ?? splitMs),
     boot[0].timeMs,
   );
-  if (silence === null) return reasons.unknown('it booted again', boot, 'they booted again');
+  if (silence === null) return { ...reasons.unknown('it booted again', boot, 'they booted again'), tellsBoot: true };
   // HA and sbd stop feeding the watchdog of a node without quorum, and its last lines rarely reach the disk.
   const lastMs = timeline.lastLineMs(node, boot[0].timeMs - BOOT_LINES_MS) ?? Infinity;
   const isLikeWatchdog =

@@ -118,8 +118,8 @@ function describeFencingRule(action: string | undefined): string {
 export const whyArmed = (timeline: Timeline, node: string, timeMs: number): Entry<'watchdog'> | undefined =>
   timeline.find('watchdog', node, timeMs - 60_000, timeMs + 1_000).findLast(({ sign }) => sign.why !== undefined);
 
-const adviseOnDevice = (error: string): string =>
-  `${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, then test fencing with stonith_admin --reboot.`;
+const adviseOnDevice = (toolError: string): string =>
+  `${/No such device|No fence device/i.test(toolError) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, then test fencing with stonith_admin --reboot.`;
 
 /** A confirmation by hand makes the cluster go on, and proves nothing about the node. Null when a device has fenced it. */
 function findConfirmation(lines: Lines<'fence' | 'watchdog'>, error: string | undefined): Reason | null {

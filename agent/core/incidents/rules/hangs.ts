@@ -2,7 +2,7 @@
 import type { Entry } from '../log-file.ts';
 import { lastBefore } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { causesOf, coveredAt, duration, episodeOf, inRuns, lastEnd, listed, runsOf, writersOf } from './episode.ts';
+import { causesOf, coveredAt, episodeOf, inRuns, lasted, lastEnd, listed, runsOf, writersOf } from './episode.ts';
 import type { Episode, Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
 
@@ -67,7 +67,7 @@ function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode 
       timeline.find('sync', late.node, beginMs - 1_000, endMs - 2_001),
     );
   const isOver = first.lines.length > 1;
-  const effect = `/etc/pve hung on ${listed(waiting)} for ${isOver ? '' : 'at least '}${duration(endMs - beginMs)}`;
+  const effect = `/etc/pve hung on ${listed(waiting)}${lasted(timeline, isOver ? 'for' : 'for at least', endMs - beginMs)}`;
   const stuck = timeline.find('retransmit', null, beginMs, endMs);
   let reason: Reason = {
     ...reasons.unknown('pmxcfs was waiting for a member that did not respond', [first.lines[0], ...lines]),

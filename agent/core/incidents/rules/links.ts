@@ -5,9 +5,9 @@ import {
   byBegin,
   causesOf,
   commonNodes,
-  duration,
   hasLines,
   inRuns,
+  lasted,
   lastEnd,
   listed,
   runsOf,
@@ -107,7 +107,9 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
       const nodes = withCard.length > 0 ? withCard : common;
       const [node = ''] = nodes;
       const time =
-        endMs === Infinity ? 'failed' : `failed for ${seen.length > 0 ? '' : 'at most '}${duration(endMs - beginMs)}`;
+        endMs === Infinity
+          ? 'failed'
+          : `failed${lasted(timeline, seen.length > 0 ? 'for' : 'for at most', endMs - beginMs)}`;
       const episode = { beginMs, endMs, isOfLink: true, evidence: lines };
       const paths = new Set(pairs.map((pair) => pair.toSorted().join()));
       const isOnlyLink =
@@ -118,10 +120,13 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
         return {
           ...episode,
           nodes: common,
-          effect: `Link ${link} ${time} between ${common.length === timeline.roster.names.length ? 'all nodes' : listed(common)}`,
+          ...ofLinks(
+            [link],
+            `${time} between ${common.length === timeline.roster.names.length ? 'all nodes' : listed(common)}`,
+          ),
           reasons: [reasons.deadSwitch(link, lines)],
         };
-      const where = `Link ${link} ${nodes.length === 1 ? 'of' : 'between'} ${listed(nodes)}`;
+      const where = `${nodes.length === 1 ? 'of' : 'between'} ${listed(nodes)}`;
       const reason = cutReason(timeline, cutOf([node])) ?? downReason(timeline, run, lines, endMs - beginMs < FLAP_MS);
       // A link that goes down does so at both ends, and on all paths of its node.
       const isOnePath = common.length === 2 && timeline.roster.names.length > 2;
@@ -135,7 +140,7 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
           ...episode,
           nodes: silent,
           peer: writer,
-          effect: `Link ${link} from ${writer} to ${listed(silent)} ${time}`,
+          ...ofLinks([link], `from ${writer} to ${listed(silent)} ${time}`),
           reasons: [reason],
         };
       const isOpen =
@@ -143,7 +148,7 @@ export function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Epi
       return {
         ...episode,
         nodes,
-        effect: `${where} ${time}`,
+        ...ofLinks([link], `${where} ${time}`),
         reasons: [isStray && isOpen ? reasons.lostPackets(false, lines) : reason],
       };
     }),
@@ -175,12 +180,17 @@ export function faultyRings(timeline: Timeline): Episode[] {
       nodes: shown === undefined ? nodes : [shown.evidence[0].node],
       beginMs,
       endMs: over?.timeMs ?? Infinity,
-      effect: `Ring ${link} failed${over === undefined ? '' : ` for ${duration(over.timeMs - beginMs)}`} on ${listed(shown === undefined ? nodes : [shown.evidence[0].node])}`,
+      effect: `Ring ${link} failed${over === undefined ? '' : lasted(timeline, 'for', over.timeMs - beginMs)} on ${listed(shown === undefined ? nodes : [shown.evidence[0].node])}`,
       reasons: [shown ?? reason],
       evidence: lines,
     };
   });
 }
+
+const ofLinks = (numbers: readonly number[], rest: string): Pick<Episode, 'effect' | 'linkEffect'> => ({
+  effect: `${numbers.length === 1 ? 'Link' : 'Links'} ${listed(numbers.map(String))} ${rest}`,
+  linkEffect: { numbers, rest },
+});
 
 /** A node that has stopped loses all its links at once. */
 export function inOne(links: readonly Episode[]): Episode[] {
@@ -195,12 +205,8 @@ export function inOne(links: readonly Episode[]): Episode[] {
     else
       result[result.length - 1] = {
         ...last,
-        effect:
-          last.effect?.replace(
-            /^Links? (\d(?:, \d)*)(?: and (\d))?/,
-            (_, first: string, second?: string) =>
-              `Links ${first}${second === undefined ? '' : `, ${second}`} and ${/\d/.exec(episode.effect ?? '')?.[0]}`,
-          ) ?? null,
+        ...(last.linkEffect &&
+          ofLinks([...last.linkEffect.numbers, ...(episode.linkEffect?.numbers ?? [])], last.linkEffect.rest)),
         evidence: [...last.evidence, ...episode.evidence],
       };
   }

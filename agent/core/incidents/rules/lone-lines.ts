@@ -118,7 +118,7 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   if (shutdown.length > 0)
     return wasMember ? [`${node} went down`, reasons.shutDown(true, [lines[0], ...shutdown])] : null;
   const reset = resetByWatchdog(timeline, node, lastMs - EXPIRY_MS, timeMs);
-  if (hasLines(reset)) return [`${node} was reset and booted`, byWatchdog(reset)];
+  if (hasLines(reset)) return [`${node} was reset and booted`, { ...byWatchdog(reset), tellsBoot: true }];
   // A few old lines at the top of a log do not show how the last boot ended.
   const silence = timeline.coverage.silence(node, 'system', lastMs - 1_000, timeMs);
   if (silence === null && timeMs - lastMs > 3_600_000) return null;
@@ -126,7 +126,7 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
     silence === null
       ? reasons.unexplained('this log excerpt shows no preceding shutdown', lines)
       : bootWithoutShutdown(timeline, lines, silence);
-  return [`${node} booted`, { ...reason, atMs: lastMs }];
+  return [`${node} booted`, { ...reason, atMs: lastMs, tellsBoot: true }];
 }
 
 function lostToken(node: string, lines: Lines<'token'>, timeline: Timeline): [string, Reason] {
@@ -141,12 +141,11 @@ function lostToken(node: string, lines: Lines<'token'>, timeline: Timeline): [st
 
 const fault = (node: string, reason: Reason): [string, Reason] => [`${node} logged a fault`, reason];
 
-/** The words of a trigger are made to follow another clause, and a card that hangs has not always lost its link. */
+/** A card that hangs has not always lost its link. */
 function byItself(lines: Lines<'trigger'>): Reason {
-  const reason = triggerReason(lines);
+  const reason = triggerReason(lines, true);
   const causes = reason.causes.filter((cause) => cause !== 'link-down' || lines[0].sign.trigger !== 'card-hang');
-  const text = reason.text.replace(/^(?:while|and|after) /, '').replace(/^under /, 'it ran under ');
-  return { ...reason, causes, text, isAside: false };
+  return { ...reason, causes, isAside: false };
 }
 
 /** All nodes reload corosync.conf at the same time, and one reload may log several errors. */
@@ -218,7 +217,7 @@ const DECISIVE: readonly Rule[] = [
     'anyNode',
     ['quorum'],
     (line, timeline) => !line.sign.has && isInService(line, timeline),
-    (node, lines) => [`${node} lost quorum`, reasons.unknown(NO_CAUSE, lines)],
+    (node, lines) => [`${node} lost quorum`, { ...reasons.unknown(NO_CAUSE, lines), tellsQuorumLoss: true }],
   ),
   rule('anyNode', ['token'], ({ sign }) => sign.isLost, lostToken),
   rule('ownNode', ['boot'], always, unseenBoot),

@@ -8,10 +8,10 @@ import {
   causesOf,
   commonNodes,
   coveredBy,
-  duration,
   episodeOf,
   hasLines,
   inRuns,
+  lasted,
   lastEnd,
   listed,
   runsOf,
@@ -145,12 +145,12 @@ function lackingNodes(timeline: Timeline, rings: Rings, retransmits: readonly Sy
 }
 
 /** The link is named where the cluster has several, and all lines are of one. */
-function faultyPath({ links }: Timeline, nodes: readonly string[], ms: number, lines: readonly Entry[]): string {
+function faultyPath(timeline: Timeline, nodes: readonly string[], ms: number, lines: readonly Entry[]): string {
   const [link, ...others] = new Set(lines.flatMap(({ sign }) => ('link' in sign ? sign.link : [])));
-  const on = link !== undefined && others.length === 0 && (link > 0 || links > 1) ? ` on link ${link}` : '';
+  const on = link !== undefined && others.length === 0 && (link > 0 || timeline.links > 1) ? ` on link ${link}` : '';
   const where =
     nodes.length > 2 ? 'The cluster network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
-  return `${where} was faulty${on}${ms === Infinity ? '' : ` for ${duration(ms)}`}`;
+  return `${where} was faulty${on}${ms === Infinity ? '' : lasted(timeline, 'for', ms)}`;
 }
 
 interface Weighed extends Readonly<
@@ -261,7 +261,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   const effect =
     isLocated || retransmits.length === 0
       ? faultyPath(timeline, nodes, endMs - beginMs, shown)
-      : `The cluster had to retransmit messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
+      : `The cluster had to retransmit messages${lasted(timeline, 'for', Math.min(endMs, timeline.endMs) - beginMs)}`;
   return episodeOf(nodes, { beginMs, endMs }, effect, reason);
 }
 
@@ -416,7 +416,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       ...fault,
       nodes,
       prelude,
-      effect: `${link} took over, but was itself faulty for ${duration(fault.endMs - fault.beginMs)}`,
+      effect: `${link} took over, but was itself faulty${lasted(timeline, 'for', fault.endMs - fault.beginMs)}`,
     };
   });
   const explained = coveredBy([...kept, ...whole]);

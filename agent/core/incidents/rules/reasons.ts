@@ -52,6 +52,7 @@ export const shutDown = (isBack: boolean, evidence: Lines): Reason => ({
   causes: ['restart'],
   text: `it was ${isBack ? 'rebooted' : 'shut down'} cleanly`,
   plural: `they were ${isBack ? 'rebooted' : 'shut down'} cleanly`,
+  tellsBoot: isBack,
   remedy: null,
   isReset: true,
   evidence,
@@ -82,22 +83,23 @@ export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silen
 
 const OF_DATABASE = /memdb|config\.db/;
 
-function startRemedy(daemon: string, why: string): string {
-  if (why.includes('not assigned to this host'))
+function startRemedy(daemon: string, toolError: string): string {
+  if (toolError.includes('not assigned to this host'))
     return 'Give the node its former address back, or start Repair from the Health panel of the app to put the new address into corosync.conf on all nodes.';
-  if (why === DAMAGED_DATABASE)
+  if (toolError === DAMAGED_DATABASE)
     return 'Check the disk. Then run "pmxcfs restore --from-cluster" on that node. If no node has a good database, choose a backup with "pmxcfs restore --list".';
-  if (/IP address|node name/.test(why))
+  if (/IP address|node name/.test(toolError))
     return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
-  if (/No interfaces defined|failed to parse node address|expected_votes must be configured/.test(why))
+  if (/No interfaces defined|failed to parse node address|expected_votes must be configured/.test(toolError))
     return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME") to an address that is not a loopback address, and correct /etc/hosts. Repair in the app proposes the line.';
-  if (why.includes('fuse_mount'))
+  if (toolError.includes('fuse_mount'))
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
-  if (OF_DATABASE.test(why))
+  if (OF_DATABASE.test(toolError))
     return 'Check the disk and its free space, and keep a copy of /var/lib/pve-cluster before you repair config.db.';
-  if (/authkey|Could (?:only read|not open|not read)|key is too/.test(why))
+  if (/authkey|Could (?:only read|not open|not read)|key is too/.test(toolError))
     return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another) from a working node, and start Corosync.';
-  if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
+  if (toolError.includes('logfile'))
+    return 'Create the directory of that log file, or correct logfile in corosync.conf.';
   if (daemon === 'engine')
     return 'Run "pvecm conf check /etc/corosync/corosync.conf" on that node. Repair in the app can correct corosync.conf on all nodes.';
   return 'Run corosync -t on that node to check corosync.conf and the authkey. Repair in the app can correct corosync.conf on all nodes. On Proxmox VE, the copy in /etc/pve must also be corrected, with a higher config_version.';
@@ -134,6 +136,7 @@ export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss'],
   text: 'it must have lost power or been reset, because it booted without a preceding shutdown',
   plural: 'they must have lost power or been reset, because they booted without a preceding shutdown',
+  tellsBoot: true,
   remedy: `Check the power supply, and ${BMC}. A kernel crash may leave nothing in the log; kdump or netconsole would catch the next one.`,
   isReset: true,
   evidence,
@@ -158,6 +161,7 @@ export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
     `they stopped responding and later ${what} again, so they may have lost power or been reset`,
   ),
   causes: ['power-loss', 'unknown'],
+  tellsBoot: true,
   decide: `Check the node’s last log lines before the outage, and ${BMC}.`,
 });
 
@@ -177,6 +181,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
 export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
   text: `its ${daemon} started again without a clean stop beforehand, so either the node lost power or the process crashed`,
+  tellsBoot: true,
   remedy: null,
   decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,

@@ -16,12 +16,12 @@ const EXPLAINED: Readonly<Record<Known['explains'], readonly IncidentCause[]>> =
 export const isProofOfCut = ({ sign }: Entry<'trigger'>): boolean =>
   TRIGGERS[sign.trigger].explains === 'cut' && TRIGGERS[sign.trigger].weight === 'proof';
 
-export function triggerReason(evidence: Lines<'trigger'>): Reason {
+export function triggerReason(evidence: Lines<'trigger'>, isAlone = false): Reason {
   const { trigger, detail } = evidence[0].sign;
   const { causes, explains, text, remedy, weight } = TRIGGERS[trigger];
   return {
     causes,
-    text: text(detail),
+    text: text(detail, isAlone),
     remedy: remedy(detail),
     isAside: weight === 'lead',
     ...(weight === 'proof' && explains === 'cut' && { advice: 'links' }),

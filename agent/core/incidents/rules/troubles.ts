@@ -1,4 +1,5 @@
 /** Finds what went wrong on a node without a change of the ring, or where the logs do not show that change. */
+import { lowerFirst } from '../../typography.ts';
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
 import { byTime, firstFrom, lastBefore, lastMsOf } from '../timeline/by-time.ts';
@@ -7,10 +8,10 @@ import {
   causesOf,
   commonNodes,
   coveredBy,
-  duration,
   episodeOf,
   hasLines,
   inRuns,
+  lasted,
   lastEnd,
   listed,
   runsOf,
@@ -100,7 +101,7 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
       timeline.find('ring', null, beginMs, endMs + 10_000),
     );
     const pauses = runsOf(run.lines, 2_000).length;
-    const times = pauses > 1 ? ` ${pauses} times in ${duration(endMs - beginMs)}` : '';
+    const times = pauses > 1 ? ` ${pauses} times${lasted(timeline, 'in', endMs - beginMs)}` : '';
     const effect = `${run.node} stalled${times}${silence === null || sign.ms >= (tokenMs ?? Infinity) ? '' : ' and stayed in the cluster'}`;
     const stall = episodeOf([run.node], run, effect, reasons.stalled(daemon, sign.ms, tokenMs, run.lines));
     return withKernelCause(timeline, { ...stall, silences: silence === null ? [] : [silence] });
@@ -165,7 +166,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       )
         reason =
           silence === null
-            ? reasons.unexplained('pmxcfs started again', [start])
+            ? { ...reasons.unexplained('pmxcfs started again', [start]), tellsBoot: true }
             : reasons.endedWithoutStop('pmxcfs', [start], silence);
       const span = { beginMs, endMs: start?.timeMs ?? Infinity };
       if (reason !== null) found.push(episodeOf([node], span, `/etc/pve was unavailable on ${node}`, reason));
@@ -244,7 +245,7 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
         ...reasons.wrongKey(lines),
         text: 'their sender has a different key or cipher',
         plural: 'their sender has a different key or cipher',
-        remedy: `Find the sender, which may belong to another cluster. If it is a node of this cluster: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
+        remedy: `Find the sender, which may belong to another cluster. If it is a node of this cluster: ${lowerFirst(reasons.wrongKey(lines).remedy ?? '')}`,
       };
       return [episodeOf(nodes, { beginMs, endMs: lastEnd(run) }, `${listed(nodes)} could not decrypt packets`, reason)];
     }

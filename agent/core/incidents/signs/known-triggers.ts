@@ -9,8 +9,8 @@ export interface Known {
   readonly causes: readonly IncidentCause[];
   /** For how long before an episode it counts. */
   readonly withinMs: number;
-  /** A clause. That of a lead follows a comma. */
-  text(detail: string): string;
+  /** A clause. That of a lead follows a comma, unless it stands alone. */
+  text(detail: string, isAlone: boolean): string;
   remedy(detail: string): string;
 }
 
@@ -29,6 +29,11 @@ const known = (
   text,
   remedy: typeof remedy === 'string' ? () => remedy : remedy,
 });
+
+const joined =
+  (conjunction: string, clause: (detail: string) => string): Known['text'] =>
+  (detail, isAlone) =>
+    isAlone ? clause(detail) : `${conjunction} ${clause(detail)}`;
 
 export const VIRTUAL_REMEDY =
   'Check the node’s hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve CPU time for the node.';
@@ -65,7 +70,7 @@ export const DECISIVE_TRIGGERS = {
     'lead',
     ['hardware'],
     120,
-    () => 'and its kernel reported a hardware error',
+    joined('and', () => 'its kernel reported a hardware error'),
     'Read the error with rasdaemon or in the BMC, and test the memory. Update the microcode and the firmware.',
   ),
   'pacemaker-died': known(
@@ -73,7 +78,7 @@ export const DECISIVE_TRIGGERS = {
     'lead',
     ['crash'],
     60,
-    (how) => `after its ${how}`,
+    joined('after', (how) => `its ${how}`),
     'Look for a core dump with coredumpctl, and check whether the node ran short of memory or CPU time. Install the latest version of Pacemaker.',
   ),
   'ha-died': known(
@@ -81,7 +86,7 @@ export const DECISIVE_TRIGGERS = {
     'lead',
     ['crash'],
     60,
-    (how) => `after its ${how}`,
+    joined('after', (how) => `its ${how}`),
     'The watchdog resets a node whose active HA service is killed. Stop these services only with "systemctl stop", and check whether memory had run out.',
   ),
   'no-watchdog': known(
@@ -218,7 +223,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['firewall'],
     5,
-    (error) => `while Corosync could not send (${error})`,
+    joined('while', (error) => `Corosync could not send (${error})`),
     (error) =>
       error.includes('permitted')
         ? 'The node’s own firewall blocks these packets: allow outbound UDP ports 5405 to 5412.'
@@ -229,7 +234,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['bond'],
     60,
-    (bond) => `while the node’s bond ${bond} received no LACP replies from the switch`,
+    joined('while', (bond) => `the node’s bond ${bond} received no LACP replies from the switch`),
     'Check the port channel on the switch, and set bond-lacp-rate fast on both sides: the slow rate needs 90 s to notice a failure.',
   ),
   loop: known(
@@ -237,7 +242,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['loop'],
     30,
-    (card) => `while it received its own packets on ${card}, which indicates a network loop`,
+    joined('while', (card) => `it received its own packets on ${card}, which indicates a network loop`),
     'Look for a loop between the switches, or a bond whose switch ports are not in a port channel.',
   ),
   'conntrack-full': known(
@@ -245,7 +250,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['firewall'],
     30,
-    () => 'while its connection tracking table was full and packets were being dropped',
+    joined('while', () => 'its connection tracking table was full and packets were being dropped'),
     'Raise net.netfilter.nf_conntrack_max, and find out what is opening so many connections.',
   ),
   'firewall-drop': known(
@@ -253,7 +258,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['firewall'],
     10,
-    (from) => `while its firewall dropped cluster packets from ${from}`,
+    joined('while', (from) => `its firewall dropped cluster packets from ${from}`),
     'Allow UDP ports 5405 to 5412 between all nodes.',
   ),
   'unknown-sender': known(
@@ -261,8 +266,11 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['address'],
     10,
-    (from) =>
-      `while the node was rejecting packets from ${from}, an address that its corosync.conf does not list for that link`,
+    joined(
+      'while',
+      (from) =>
+        `the node was rejecting packets from ${from}, an address that its corosync.conf does not list for that link`,
+    ),
     'Compare corosync.conf on all nodes, and check which source address the sender uses.',
   ),
   'high-load': known(
@@ -270,7 +278,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     60,
-    (load) => `under a load of ${load}`,
+    (load, isAlone) => `${isAlone ? 'it ran ' : ''}under a load of ${load}`,
     'Find the source of that load with sar or atop.',
   ),
   'storage-away': known(
@@ -278,7 +286,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     120,
-    (server) => `while the NFS server ${server} was not responding`,
+    joined('while', (server) => `the NFS server ${server} was not responding`),
     'Check the NFS server and its network connection.',
   ),
   'slow-ha-loop': known(
@@ -286,7 +294,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     120,
-    (seconds) => `after one cycle of its HA service took ${seconds} s`,
+    joined('after', (seconds) => `one cycle of its HA service took ${seconds} s`),
     'The watchdog expires if one iteration of the HA service’s main loop takes 60 s. Slow writes to /etc/pve or a slow system disk can delay the loop.',
   ),
   'waits-for-all': known(
@@ -302,7 +310,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['disk'],
     120,
-    (device) => `while all storage paths to ${device} were down`,
+    joined('while', (device) => `all storage paths to ${device} were down`),
     'Check the storage and its network. The sbd and resource timeouts must be longer than a multipath failover takes.',
   ),
   loopback: known(
@@ -310,7 +318,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['address'],
     10,
-    () => 'while Corosync was using the loopback address after losing its own address',
+    joined('while', () => 'Corosync was using the loopback address after losing its own address'),
     'Restart Corosync after the address is restored on the NIC. Do not test a cluster with ifdown; block its ports instead.',
   ),
   'no-quorum': known(
@@ -365,7 +373,7 @@ export const TRIGGERS = {
     'lead',
     ['address'],
     60,
-    (address) => `while another host was using the node’s address ${address}`,
+    joined('while', (address) => `another host was using the node’s address ${address}`),
     'Find the other host that is using the node’s address.',
   ),
   'firewall-loaded': known(
@@ -390,7 +398,7 @@ export const TRIGGERS = {
     'lead',
     ['paused-machine'],
     5,
-    () => 'and the kernel also stalled, so the whole machine was paused',
+    joined('and', () => 'the kernel also stalled, so the whole machine was paused'),
     VIRTUAL_REMEDY,
   ),
   'power-key': known(
@@ -398,7 +406,7 @@ export const TRIGGERS = {
     'lead',
     [],
     600,
-    () => 'after its power button was pressed',
+    joined('after', () => 'its power button was pressed'),
     'A hypervisor, a BMC or a fence agent can also trigger a power button event. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
   ),
   'package-upgrade': known(

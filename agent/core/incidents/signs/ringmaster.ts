@@ -2,7 +2,7 @@
  * The messages of the agent's own daemons. They follow `source: severity: `. Where a pattern has two wordings, the second is that of
  * release 0.1.0, whose logs must stay readable.
  */
-import { trigger, type Daemon, type Pattern, type Sign, type SignOf } from './sign.ts';
+import { REMOVED_ITSELF, trigger, type Daemon, type Pattern, type Sign, type SignOf } from './sign.ts';
 
 export const OWN_PREFIX = /^(?:engine|pmxcfs|supervisor|cluster): (?:info|notice|warning|error): /;
 /** Tests the first letter of that prefix, which is much quicker. */
@@ -69,7 +69,7 @@ export const RINGMASTER: readonly Pattern[] = [
     (node, id) => change('remove', `removed ${node} from the cluster`, node, id),
   ],
   [/^task begins: Remove (\S+) from the cluster/, (node) => change('remove', `removed ${node} from the cluster`, node)],
-  [/^this node leaves the cluster /, change('remove', 'removed it from the cluster')],
+  [/^this node leaves the cluster /, change('remove', REMOVED_ITSELF)],
   [
     /^this node changes its engine from \S+ to (\S+)/,
     (to) => change('engine', `changed the engine to ${to === 'corosync' ? 'Corosync' : 'the bundled one'}`),

@@ -229,3 +229,6 @@ export const idsIn = (text: string): number[] => (text.replace(/(?<=\d) {3}.*/, 
 /** Proxmox VE calls a guest `vm:104`, and the agent's resource for it is `vm-104`. */
 export const guestName = (id: string): string =>
   id.replace(/^(vm|ct)[:-](?=\d+$)/, (start) => `${start.slice(0, 2).toUpperCase()} `);
+
+/** The name of a change that does not name its node: it is the one that has written the line. */
+export const REMOVED_ITSELF = 'removed it from the cluster';

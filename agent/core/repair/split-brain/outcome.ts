@@ -7,21 +7,21 @@ import { engineOf, holdOf } from '../host.ts';
 import type { Protection } from '../plan-types.ts';
 
 /** Returns a sentence for each fault. A held node that cannot be read may be running without its hold. */
-export function findUnprotected({ byHand, held }: Protection, now: Assessment): string[] {
+export function findUnprotected({ manualNodes, held }: Protection, now: Assessment): string[] {
   const live = listLiveNodes(now);
   const nodes = held.flatMap((name) => {
     const host = live.find((node) => node.name === name)?.host;
     if (host === undefined) return `The state of ${name} is unknown.`;
     if (holdOf(host) === null) return `${name} is not held.`;
-    return engineOf(host) === null || byHand.includes(name) ? [] : `Corosync is still running on ${name}.`;
+    return engineOf(host) === null || manualNodes.includes(name) ? [] : `Corosync is still running on ${name}.`;
   });
-  const twice = now.allFindings.filter(({ id }) => id === 'running-twice' && byHand.length === 0);
+  const twice = now.allFindings.filter(({ id }) => id === 'running-twice' && manualNodes.length === 0);
   return [...nodes, ...twice.map(({ message }) => message)];
 }
 
-export function describeProtection({ byHand, held, kept }: Protection): string {
+export function describeProtection({ manualNodes, held, kept }: Protection): string {
   const holds = held.length === 0 ? '' : ` ${listed(held)} ${isOrAre(held)} held out of the cluster.`;
-  if (byHand.length > 0)
-    return `The repair has done its part to keep ${listed(kept)}.${holds} If ${listed(byHand)} ${isOrAre(byHand)} running, the split brain is not safe until you have run the commands of the plan there.`;
+  if (manualNodes.length > 0)
+    return `The repair has done its part to keep ${listed(kept)}.${holds} If ${listed(manualNodes)} ${isOrAre(manualNodes)} running, the split brain is not safe until you have run the commands of the plan there.`;
   return `The data of ${listed(kept)} is kept.${holds} The Health panel shows the network fault, and then offers to let ${held.length === 1 ? 'it' : 'them'} rejoin.`;
 }

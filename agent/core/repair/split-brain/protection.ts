@@ -40,7 +40,7 @@ export interface Situation extends CommandContext {
   readonly isDisconnected: boolean;
 }
 
-export interface ProtectionPlan extends Required<Omit<Findings, 'blockers' | 'needsEdit'>> {
+export interface ProtectionPlan extends Required<Omit<Findings, 'blockers' | 'needsEdit' | 'unread'>> {
   readonly protection: Protection;
   readonly keepData: DataChoice;
   readonly steps: readonly Step[];
@@ -232,7 +232,7 @@ export function planProtection(situation: Situation): ProtectionPlan | null {
     ...describeDlm(discarded.filter(runsDlm)),
   ];
   return {
-    protection: { kept: namesOfSide(kept), held, byHand: manual.flatMap(({ nodes }) => nodes), rejoins: false },
+    protection: { kept: namesOfSide(kept), held, manualNodes: manual.flatMap(({ nodes }) => nodes), rejoins: false },
     keepData: describeSides(sides, kept),
     steps: listSteps(kept, discarded, raiseTo, situation),
     discarded,

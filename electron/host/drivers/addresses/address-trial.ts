@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { AddressChangePlan, NodePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { remarksIn } from '../../../../agent/core/health/older-findings.ts';
 import type { Say } from '../../../../agent/core/procedure.ts';
 import type { NativeChange } from '../../api/commands.ts';
 import { runReading } from '../../command-scope.ts';
@@ -170,7 +171,7 @@ export class AddressTrial {
         `The new addresses were kept, but ${listed(late)} did not finish the change yet. Each node finishes it by itself.`,
       );
     return states.flatMap(({ node, report }) => {
-      const rest = report.replace('The new addresses were kept.', '').trim();
+      const rest = remarksIn(report);
       return rest === '' ? [] : `${node.name}: ${rest}`;
     });
   }

@@ -132,9 +132,10 @@ export async function planAdoptedConf(
     survey,
     plan: {
       ...plan.value,
+      ...(preflight.value.isRollbackUnsafe && { isRollbackUnsafe: true }),
       warnings: [
         ...linkWarnings,
-        ...preflight.value,
+        ...preflight.value.warnings,
         ...plan.value.warnings,
         ...timers.warnings,
         ...warnings,

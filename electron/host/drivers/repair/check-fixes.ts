@@ -20,6 +20,7 @@ import { hasRefusedLogin } from '../../../../agent/core/read-host/observation/ou
 import { throwIfCancelled } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { HostFacts } from '../../../../agent/core/health/cluster/facts.ts';
+import { withFullStop } from '../../../../agent/core/typography.ts';
 import { pollDelayMs } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { assessAgain } from './collect-evidence.ts';
@@ -85,7 +86,7 @@ function describeOutcome(outcome: FixOutcome): string[] {
   if (outcome.state === 'fixed') return [];
   if (outcome.state === 'unknown') return [outcome.reason];
   const { evidence, message } = outcome.finding;
-  return [message, ...evidence.map(({ node, text }) => `${node}: ${text.replace(/(?<![.!?])$/, '.')}`)];
+  return [message, ...evidence.map(({ node, text }) => `${node}: ${withFullStop(text)}`)];
 }
 
 /** Resolves to the reasons why the fixes have not worked, or else to the earlier faults that still fail their checks. */

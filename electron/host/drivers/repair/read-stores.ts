@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import * as z from 'zod';
+import { damageIn } from '../../../../agent/core/health/older-findings.ts';
 import type { Answer } from '../../../../agent/core/tool-output/sections.ts';
 import { readManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/core/conf/watchdogs/fencing-properties.ts';
@@ -87,8 +88,8 @@ export function readCopy(answer: Answer | undefined, reported = { epoch: 0, inde
 /** Reads the error of `pmxcfs describe` for a damaged database. */
 export function readDamage(answer: Answer | undefined): string | undefined {
   if (answer?.kind !== 'said' || answer.code === 0) return undefined;
-  const [, reason] = /config\.db is damaged \((.*)\)\. Run "pmxcfs check"/s.exec(answer.text) ?? [];
-  return reason === undefined ? undefined : `config.db is damaged (${visibleText(reason.replaceAll('\n', ' '))}).`;
+  const damage = damageIn(answer.text.slice(answer.text.indexOf('config.db ')));
+  return damage === undefined ? undefined : `${visibleText(damage)}.`;
 }
 
 /** Pacemaker writes these by itself. */

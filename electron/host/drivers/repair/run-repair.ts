@@ -1,6 +1,7 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { refuseWhileAlive } from '../../../../agent/core/repair/signs-of-life.ts';
+import { withFullStop } from '../../../../agent/core/typography.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import { listCandidates, withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
@@ -289,7 +290,7 @@ async function runStep(
     for (const line of lines) log(line);
     if (code !== 0) throw new Error(lines.slice(-2).join(' ') || `The command exited with ${code}.`);
   } catch (error) {
-    const reason = messageOf(error).replace(/\.?$/, '.');
+    const reason = withFullStop(messageOf(error));
     throw new Error(
       `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect, unless they are listed as rolled back. The Health panel shows what remains to be done.`,
       { cause: error },

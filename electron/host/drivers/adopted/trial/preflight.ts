@@ -4,6 +4,7 @@ import { neutralizeVersionComments } from '../../../../../agent/core/conf/pmxcfs
 import { isRunningConf } from '../../../../../agent/core/conf/running-conf.ts';
 import { listServices, runsDaemonOf } from '../../../../../agent/core/health/baseline/from-observation.ts';
 import {
+  hasRollbackFault,
   needsQDeviceVote,
   runPreflight,
   type PreflightFacts,
@@ -11,7 +12,7 @@ import {
 import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { NO_KEY } from '../../../../../agent/core/tool-output/machine-questions.ts';
-import type { Result } from '../../../../../agent/core/result.ts';
+import { ok, type Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import { diskTextOf, runningKeysWithSecret } from '../../../read-host/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
@@ -59,7 +60,7 @@ export async function preflightTrial(
   survey: Survey,
   plan: ApplyPlan,
   without: readonly number[] = [],
-): Promise<Result<string[], string>> {
+): Promise<Result<{ readonly warnings: string[]; readonly isRollbackUnsafe: boolean }, string>> {
   const taking = survey.nodes.filter(
     ({ facts, nodeId }) => runsCorosync(facts.observation) && !without.includes(nodeId),
   );
@@ -70,11 +71,7 @@ export async function preflightTrial(
     })),
   );
   const { method, text: after } = plan;
-  return runPreflight({
-    before: survey.running,
-    after,
-    method,
-    nodes,
-    needsQDeviceVote: needsQDeviceVote(survey.status),
-  });
+  const preflight = { before: survey.running, after, method, nodes, needsQDeviceVote: needsQDeviceVote(survey.status) };
+  const result = runPreflight(preflight);
+  return result.ok ? ok({ warnings: result.value, isRollbackUnsafe: hasRollbackFault(preflight) }) : result;
 }

@@ -92,6 +92,6 @@ export async function checkConfChange(
   }
   const preflight = await preflightTrial(survey, planned.value, without);
   if (!preflight.ok) return [{ ...check, state: 'fail', detail: preflight.error }];
-  const detail = [`The members load ${nameVersion(version)}; nothing restarts.`, ...preflight.value].join(' ');
-  return [{ ...check, state: preflight.value.length === 0 ? 'pass' : 'warn', detail }];
+  const detail = [`The members load ${nameVersion(version)}; nothing restarts.`, ...preflight.value.warnings].join(' ');
+  return [{ ...check, state: preflight.value.warnings.length === 0 ? 'pass' : 'warn', detail }];
 }
