@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { Problem } from '../../agent/core/health/presenter/problems.ts';
+import { listNotes } from '../../agent/core/repair/diagnosis.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { offerRepair } from '../stores/repair-offer.ts';
 import { momentWords } from '../words/time.ts';
@@ -22,7 +23,12 @@ const remedy = computed(() => {
 const steps = computed(() =>
   problem.finding.fix === 'steps' ? [...new Set(problem.finding.remedy?.steps?.map(({ title }) => title))] : [],
 );
-const hasAction = computed(() => problem.finding.remedy !== null || offerRepair(cluster, problem.finding) !== null);
+const hasAction = computed(
+  () =>
+    problem.finding.remedy !== null ||
+    offerRepair(cluster, problem.finding) !== null ||
+    listNotes(cluster.diagnosis?.notes ?? [], problem.finding).length > 0,
+);
 const label = computed(() =>
   problem.isFailure || problem.tone === 'bad' ? 'Cause' : problem.tone === 'quiet' ? 'Note' : 'Warning',
 );

@@ -148,7 +148,11 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
     <Banner v-for="blocker in plan.blockers" :key="blocker" tone="bad" data-testid="repair-blocker">{{
       blocker
     }}</Banner>
-    <Banner v-if="plan.warnings.length > 0" tone="warn" data-testid="repair-warnings">
+    <Banner
+      v-if="plan.warnings.length > 0 && (plan.steps.length > 0 || plan.missingNodes?.selected !== 'wait')"
+      tone="warn"
+      data-testid="repair-warnings"
+    >
       <div class="stack-1">
         <p v-for="warning in plan.warnings" :key="warning">{{ warning }}</p>
       </div>

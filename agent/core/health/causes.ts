@@ -54,10 +54,14 @@ function joinAbsences(causes: readonly Finding[]): readonly Finding[] {
   );
 }
 
+/** A node that is cut off can only guess why the others are silent. The finding of its absence knows better, and has the advice. */
+const withoutGuess = (found: Finding): readonly Finding[] =>
+  found.isFromNode && found.fault === 'no-quorum' && found.effects?.some(isAbsence) ? found.effects : [found];
+
 /** A fix that runs against a clock comes first, and then the most harmful cause. */
 export function listCauses(findings: readonly Finding[]): Finding[] {
   // The top of every page names the nodes that are not connected.
-  const causes = joinAbsences(listUnexplained(findings.filter(({ id }) => id !== 'unseen')));
+  const causes = joinAbsences(listUnexplained(findings.filter(({ id }) => id !== 'unseen')).flatMap(withoutGuess));
   return causes
     .map((cause) => {
       const [worst = cause] = listByHarm(cause);

@@ -116,7 +116,10 @@ function toNote(cause: RepairCause, { causes }: RepairPlan, findings: readonly F
   });
   if (finding !== undefined && dependsOnKeptData(finding) && commands.length > 0)
     return { targets: [toFixTarget(finding)], text: '', commands, replacesSteps: true };
-  if (kind === 'unknown') return about(['node-absent', 'no-quorum'], [...details, ...listForecasts(causes), advice]);
+  // The finding of a node that is cut off has the same advice.
+  const isCutOff = findings.some((found) => isAbsence(found) && found.fix === 'diagnosis' && isOn(found, nodes));
+  if (kind === 'unknown')
+    return about(['node-absent', 'no-quorum'], [...details, ...listForecasts(causes), ...(isCutOff ? [] : [advice])]);
   if (kind === 'split-brain') return about(['node-held'], [...details, advice]);
   return kind === 'tree-emptied' ? about(FAULTS_OF_KIND[kind] ?? [], [...details, advice]) : [];
 }

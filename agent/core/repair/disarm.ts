@@ -24,7 +24,7 @@ echo 'The watchdog is still armed.'; exit 1`;
 const isArmed = ({ node }: Member): boolean => isWatchdogArmed(node);
 
 const describeResets = (names: readonly string[]): string =>
-  `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
+  `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: start it again after the boot.`;
 
 /** The fix of pmxcfs-local-ha has stopped these services. They start last, when every node is back in the cluster. */
 function listHaStarts(members: readonly Member[]): Step[] {

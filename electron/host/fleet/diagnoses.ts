@@ -10,9 +10,10 @@ import { changesNodes } from '../operations.ts';
 const SETTLE_MS = 1_000;
 /** A cluster that never settles is diagnosed after this time. */
 const LONGEST_WAIT_MS = 10_000;
-/** A fault that comes and goes must not keep the nodes busy. */
-const MAX_RUNS = 6;
-const RUNS_WITHIN_MS = 60_000;
+/** A fault that comes and goes must not keep the nodes busy. After this many runs in a minute, each waits for the pause. */
+const QUICK_RUNS = 6;
+const MINUTE_MS = 60_000;
+const PAUSE_MS = 10_000;
 /** A cause may change while its symptoms stay. The time between the repeats doubles. */
 const FIRST_REPEAT_MS = 20_000;
 const LAST_REPEAT_MS = 1_200_000;
@@ -178,9 +179,10 @@ export class Diagnoses {
       if (now.faults.length === 0) [entry.last, entry.changes] = [null, null];
       if (!isShown || now.faults.length === 0 || entry.running !== null || !this.#mayRun(cluster)) continue;
       const { changes, repeatAtMs, startedMs } = entry;
+      const isBusy = (startedMs.at(-QUICK_RUNS) ?? -Infinity) + MINUTE_MS > nowMs;
       const dueMs = Math.max(
         changes === null ? repeatAtMs : Math.min(changes.lastMs + SETTLE_MS, changes.firstMs + LONGEST_WAIT_MS),
-        (startedMs.at(-MAX_RUNS) ?? -Infinity) + RUNS_WITHIN_MS,
+        isBusy ? (startedMs.at(-1) ?? 0) + PAUSE_MS : 0,
       );
       if (dueMs > nowMs) this.#lookIn(dueMs - nowMs);
       else void this.#start(cluster.id, entry, now);
@@ -189,7 +191,7 @@ export class Diagnoses {
 
   #start(clusterId: string, entry: Entry, of: Situation): Promise<void> {
     entry.repeats = entry.last?.of.fingerprint === of.fingerprint ? entry.repeats + 1 : 0;
-    entry.startedMs = [...entry.startedMs, performance.now()].slice(-MAX_RUNS);
+    entry.startedMs = [...entry.startedMs, performance.now()].slice(-QUICK_RUNS);
     [entry.seen, entry.changes] = [of.fingerprint, null];
     entry.running = this.#ports
       .diagnose(clusterId)

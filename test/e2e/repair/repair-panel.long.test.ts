@@ -8,7 +8,6 @@ import { openPage, type OpenPage } from '../app.ts';
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
 import { repairButtonIn, repairButtonOfAlarm } from './repair-button.ts';
-import { repairByClicks } from './repair-by-clicks.ts';
 
 async function startProxmoxDemo(): Promise<DemoApp> {
   const demo = await DemoApp.open();
@@ -98,8 +97,11 @@ for (const { name, prefix, start } of DEMOS)
       await at('repair-steps').getByText('Copy the authkey from').waitFor();
       assert.doesNotMatch(await at('repair-dialog').innerText(), /different cluster key/);
       await inAllLooks(view, `panel-${name}-key-review`);
-      await view.page.keyboard.press('Escape');
-      await repairByClicks(view, ['authkey']);
+      for (const box of await at('repair-confirmation').all()) await box.check();
+      await at('repair-confirm').click();
+      const findRepair = () => demo.app.snapshot().operations.find(({ kind }) => kind === 'repair');
+      await demo.waitFor('the end of the repair', () => (findRepair()?.state ?? 'running') !== 'running');
+      assert.equal(findRepair()?.state, 'done', findRepair()?.error ?? '');
       await waitForHealth();
       assert.equal(await repairButtonIn(view.page).count(), 0);
     });

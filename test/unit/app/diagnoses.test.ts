@@ -69,13 +69,13 @@ test('the cause leads the verdict, is checked again ever more rarely, and goes w
   assert.deepEqual([state()?.causes, state()?.isPending], [[], true]);
 });
 
-test('a fault that comes and goes is diagnosed at most six times a minute', async (context) => {
+test('a fault that comes and goes is soon diagnosed only every ten seconds', async (context) => {
   const { pass, world } = start(context, cutOff);
-  for (let turn = 0; turn < 30; turn += 1) {
+  for (let turn = 0; turn < 150; turn += 1) {
     world.cluster = turn % 2 === 0 ? cutOff : alone;
     await pass(2);
   }
-  assert.equal(world.runs, 6);
+  assert.ok(world.runs >= 30 && world.runs <= 36, `${world.runs} runs in five minutes`);
 });
 
 test('nothing runs during a change, and a failure is shown', async (context) => {
