@@ -18,8 +18,12 @@ describe('a bridge without its NIC', { skip: whyNoHosts(), timeout: 600_000 }, (
   let hosts: PveHosts;
   let on: AppOnCluster;
 
+  /** The earlier tests make the link flap, which has a finding of its own. */
   const listAdvice = (): string =>
-    on.cluster.findings.map(({ message, remedy }) => `${message} ${remedy?.text}`).join('\n');
+    on.cluster.findings
+      .filter(({ fault }) => fault !== 'link-flaps')
+      .map(({ message, remedy }) => `${message} ${remedy?.text}`)
+      .join('\n');
 
   async function waitFor(holds: () => boolean): Promise<void> {
     if (await until(() => on.found() !== null && holds(), 60_000, 200)) return;
