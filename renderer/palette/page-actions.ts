@@ -34,7 +34,6 @@ import { offerRepair, offerSideChoice } from '../stores/repair-offer.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
 import { acceptsChanges } from '../words/procedure-words.ts';
-import { isOnTrial } from '../words/trial-words.ts';
 import { disarmWords } from '../words/disarm-words.ts';
 
 interface Part {
@@ -100,7 +99,8 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     run,
     disabled: disabled || cluster.adopted?.readOnly !== undefined,
   });
-  const [repair, split] = [offerRepair(cluster), offerSideChoice(cluster)];
+  const repair = offerRepair(cluster);
+  const split = offerSideChoice(cluster);
   const repairs = [
     ...(repair === null ? [] : [{ ...repair, text: `Repair the cluster: ${lowerFirst(repair.text)}` }]),
     ...(split === null ? [] : [{ ...split, text: 'Repair a split brain…' }]),

@@ -22,7 +22,8 @@ const DEMOS = [
 
 for (const { name, prefix, start } of DEMOS)
   describe(`the repair of ${name} starts in the Health panel`, () => {
-    const [second, third] = [`${prefix}2`, `${prefix}3`];
+    const second = `${prefix}2`;
+    const third = `${prefix}3`;
     let demo: DemoApp;
     let view: OpenPage;
     const at = (id: string): Locator => view.page.getByTestId(id);

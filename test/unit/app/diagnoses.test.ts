@@ -11,7 +11,9 @@ import { snapshotOfType } from '../../e2e/invented-types.ts';
 
 const clusterOf = (change: Parameters<typeof snapshotOfType>[1]): ClusterView =>
   snapshotOfType('proxmox', change).clusters[0] ?? assert.fail();
-const [healthy, cutOff, alone] = [clusterOf({}), clusterOf({ apart: [3] }), clusterOf({ off: [2, 3] })];
+const healthy = clusterOf({});
+const cutOff = clusterOf({ apart: [3] });
+const alone = clusterOf({ off: [2, 3] });
 const offer = { text: 'Copy the key to pve3', request: {}, nodes: [], kind: 'steps' } as const;
 
 function start(context: TestContext, cluster: ClusterView) {

@@ -220,7 +220,8 @@ test('a fix that several findings share is listed once, with one confirmation', 
 test('the button of a finding plans only its steps', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   FAULTS['other key'](cluster, cluster.node(2));
-  const [wanted, other] = [createFinding('guest', 'workloads'), createFinding('login', 'management')];
+  const wanted = createFinding('guest', 'workloads');
+  const other = createFinding('login', 'management');
   const { isPartial, steps } = plan(cluster, [wanted, other], { ...choose(wanted), onlyFixes: true });
   assert.deepEqual([steps.map(({ command }) => command), isPartial], [['fix-guest'], true]);
 });
