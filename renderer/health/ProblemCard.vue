@@ -53,11 +53,14 @@ const label = computed(() =>
     <div v-if="hasAction">
       <h3>Action</h3>
       <p v-if="remedy.advice !== ''">{{ remedy.advice }}</p>
-      <p v-if="remedy.doNot !== ''" class="do-not" data-testid="do-not">{{ remedy.doNot }}</p>
       <p v-if="steps.length > (remedy.advice === '' ? 0 : 1)" class="steps muted small-text">
         Steps: {{ steps.join('; ') }}.
       </p>
       <RemedyButtons :cluster="cluster" :finding="problem.finding" />
+    </div>
+    <div v-if="remedy.doNot !== ''" data-testid="do-not">
+      <h3 class="caution">Caution</h3>
+      <p>{{ remedy.doNot }}</p>
     </div>
     <div v-if="remedy.manualSteps !== '' || problem.finding.evidence.length > 0" class="muted small-text">
       <details v-if="remedy.manualSteps !== ''" data-testid="manual-steps">
@@ -84,12 +87,11 @@ h3 {
   font-weight: 400;
 }
 
-.do-not {
-  font-weight: 600;
+.caution {
+  color: var(--warn);
 }
 
-.steps,
-p + .do-not {
+.steps {
   margin-top: var(--gap-1);
 }
 

@@ -23,6 +23,8 @@ interface Alarm {
   readonly id: 'old-state' | 'cluster-trouble';
   readonly isBad: boolean;
   readonly sentence: string;
+  /** The sentences after the first. */
+  readonly rest?: string;
   /** The age of the state, or the time of the next attempt to connect. */
   readonly note?: string;
   /** Screen readers must not repeat a countdown every second. */
@@ -106,12 +108,14 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
   const isUrgent = isCounting || findings.some(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   if (asOfMs === null && !isUrgent && (isSound || isToldElsewhere(cluster))) return null;
   const isSlow = isSound && !isUrgent;
+  const describe = (part: typeof alarm): string =>
+    describeAlarm(part, isCounting ? now.value : undefined, health.shown?.guests);
   return {
     id: 'cluster-trouble',
     isBad: isUrgent || verdictTone(cluster.health) === 'bad',
-    sentence: isSlow
-      ? 'The nodes are responding slowly.'
-      : describeAlarm(alarm, isCounting ? now.value : undefined, health.shown?.guests),
+    ...(isSlow
+      ? { sentence: 'The nodes are responding slowly.' }
+      : { sentence: describe(alarm.slice(0, 1)), rest: describe(alarm.slice(1)) }),
     ...(asOfMs !== null && { note: `State as of ${clockTime(asOfMs)}` }),
     isCounting,
     action: isSlow ? null : chooseAction(cluster),
@@ -160,7 +164,9 @@ function showCause(): void {
   >
     <component :is="alarm.isBad ? CircleAlert : TriangleAlert" class="icon icon-16" aria-hidden="true" />
     <p class="words fills breaks">
-      <strong :aria-live="alarm.isCounting ? 'off' : undefined">{{ alarm.sentence }}</strong>
+      <strong :aria-live="alarm.isCounting ? 'off' : undefined"
+        >{{ alarm.sentence }} <span v-if="alarm.rest" class="rest">{{ alarm.rest }}</span></strong
+      >
       <span v-if="alarm.note" class="note" aria-live="off">{{ alarm.note }}</span>
     </p>
     <Button
@@ -202,5 +208,9 @@ function showCause(): void {
 strong {
   margin-right: var(--gap-2);
   color: var(--text);
+}
+
+.rest {
+  font-weight: 400;
 }
 </style>

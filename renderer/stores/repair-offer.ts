@@ -1,6 +1,5 @@
 /** Decides where the page offers a repair, and with which words. */
-import { listFindings } from '../../agent/core/health/checks/answers.ts';
-import { isFixedByDefault, type Finding } from '../../agent/core/health/finding.ts';
+import { isFixedByDefault, withEffects, type Finding } from '../../agent/core/health/finding.ts';
 import { isOfferedFor, listNotes } from '../../agent/core/repair/diagnosis.ts';
 import { offerFixes, type Offer } from '../../agent/core/repair/offer.ts';
 import { lowerFirst } from '../../agent/core/typography.ts';
@@ -59,15 +58,12 @@ function toButton({ capabilities, id }: ClusterView, offer: Offer | null | undef
 }
 
 function findClusterOffer(cluster: ClusterView): Offer | null {
-  const { checkup, diagnosis, findings, health, members } = cluster;
-  const effects = listFindings(health.checks, 'no').flatMap((found) => found.effects ?? []);
-  const fixable = [
-    ...findings,
-    ...listFindings(health.checks, 'no').filter(({ message }) => !effects.some((effect) => effect.message === message)),
-    ...members.flatMap((node) => node.findings ?? []),
-    ...(checkup.last?.news ?? []),
-  ].filter((found) => isFixedByDefault(found) && canRunSteps(cluster, found));
-  const urgent = offerFixes(fixable.filter(({ remedy }) => remedy?.averts !== undefined));
+  const { diagnosis, health } = cluster;
+  const isFixable = (found: Finding): boolean => isFixedByDefault(found) && canRunSteps(cluster, found);
+  const fixable = health.causes.filter(isFixable);
+  const urgent = offerFixes(
+    health.causes.flatMap(withEffects).filter((found) => found.remedy?.averts !== undefined && isFixable(found)),
+  );
   // The other findings may be effects of what the diagnosis is about to find.
   return urgent ?? diagnosis?.offer ?? (diagnosis?.isPending ? null : offerFixes(fixable));
 }

@@ -18,7 +18,7 @@ after(async () => {
   await served?.close();
 });
 
-test('an outage has one primary button, its alarm is one sentence and one button, and the icon rail does not scroll sideways', async () => {
+test('an outage has one primary button, its alarm has the cause and the harm, and the icon rail does not scroll sideways', async () => {
   const { page } = view;
   const offer = 'Continue without pve2 and pve3…';
   served.show(withRepairOffer(inventedSnapshot([{ name: 'prod', nodes: 3, off: [2, 3] }]), offer));
@@ -28,7 +28,7 @@ test('an outage has one primary button, its alarm is one sentence and one button
   await repairButtonOfAlarm(page).waitFor();
   assert.equal(
     await alarm.locator('p').innerText(),
-    'pve2 and pve3 are offline. Read-only until one more node returns.',
+    'pve2 and pve3 are not connected to pve1. The state of pve2 and pve3 is unknown. Read-only until one more node returns.',
   );
   assert.deepEqual(await alarm.getByRole('button').allInnerTexts(), [offer]);
   assert.deepEqual(await page.locator('main button.primary').allInnerTexts(), [offer]);

@@ -134,7 +134,9 @@ describe('what is said of an adopted cluster', () => {
     const cmap = said(
       recorded('knet.cmap').replace('ring0_addr (str) = 10.243.114.1\n', 'ring0_addr (str) = 10.243.114.11\n'),
     );
-    const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), cmap, stats: said(stats) }) }]);
+    // Without its address, db1 reaches neither peer on that link.
+    const alone = said(stats.replace(/(node3\.link0\.connected .* = )1/, '$10'));
+    const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), cmap, stats: alone }) }]);
     assert.equal(found[0], 'corosync.conf lists 10.243.114.11 for db1 on link 0, but db1 does not have that address.');
     assert.doesNotMatch(found.join(' '), /Link 0 /);
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);

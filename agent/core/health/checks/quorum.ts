@@ -136,7 +136,7 @@ function adviseOnReset(facts: Facts): Remedy {
   if (off.length === 0)
     return {
       text: 'Restoring the connection to the other nodes in time averts the reset.',
-      doNot: 'Do not force quorum there: the other nodes may then start the same workloads.',
+      doNot: 'Do not force quorum on a node that is cut off: the other nodes may then start the same workloads.',
     };
   const they = off.length === 1 ? 'it is' : 'they are';
   return {
