@@ -65,7 +65,10 @@ describe('the missing workloads', () => {
       ...(JSON.parse(manager({ state: 'freeze' })) as object),
       disarm: { mode: 'freeze', state: 'disarmed' },
     };
-    assert.match(report(withoutHaGuest({}, { 'ha-manager': JSON.stringify(status) })), /^ends: vm:100 .*Arm HA/);
+    assert.equal(
+      report(withoutHaGuest({}, { 'ha-manager': JSON.stringify(status) })),
+      'ends: vm:100 should be running, but is not. HA is disarmed, so it starts no guest. Arm HA, which then starts it.',
+    );
     assert.equal(report(withoutHaGuest({ state: 'stopped' }, { 'ha-files': haFiles({}, 'stopped') })), 'complete');
   });
 

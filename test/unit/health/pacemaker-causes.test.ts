@@ -104,6 +104,14 @@ test('a remote node is lost while Pacemaker tries to reconnect, and its resource
     assert.equal(alarmOf(state), 'Pacemaker has no connection to the remote node db4. worker may be down.', state);
 });
 
+test('a stopped resource that prefers a lost remote node waits for it, although other nodes are allowed', () => {
+  const { findings } = assessAnswers(load('remote-node-fenced'));
+  assert.deepEqual(
+    findings.find(({ fault }) => fault === 'remote-node-lost')?.effects?.map(({ message }) => message),
+    ['worker is not running, because db4 is offline and Pacemaker waits for it.'],
+  );
+});
+
 test('HA does not wait for the resources that a ticket keeps off', () => {
   const off = listSwitchedOff(assessAnswers(load('ticket-revoked')).verdict.checks);
   const stopped = (id: string) => ({ ...inventedResource(id, 'db1'), id, nodes: [], state: 'stopped' as const });
