@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { ClusterView, Snapshot } from '../../../electron/host/api.ts';
-import { findBrokenView, findHealthyView } from '../../broken-states/recorded-views.ts';
+import { findBrokenView, findHealthyView, listBrokenViews } from '../../broken-states/recorded-views.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, wantsPictures, type OpenPage } from '../app.ts';
 import { cablingOf, nic, wellCabled } from '../invented-cabling.ts';
@@ -177,7 +177,10 @@ test('an outage is marked in the diagram, and the open check has its cause, effe
   await review('running-twice', true);
   await page.getByRole('button', { name: /^Workloads/ }).click();
   await page.locator('.marked[data-node]').first().waitFor({ state: 'detached' });
-  served.show(find('guest-failed'));
+  // A guest is known to be down only where the app is connected to its node.
+  const isDown = ({ health }: ClusterView): boolean =>
+    health.outages.some(({ fate, id }) => id === 'vm:101' && fate === 'down');
+  served.show(withCluster(listBrokenViews('proxmox').find(isDown) ?? assert.fail()));
   await shows('stopped-workloads', /Not running\s*vm:101/);
   await review('service-down', true);
 });
