@@ -115,7 +115,7 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
     isBad: isUrgent || verdictTone(cluster.health) === 'bad',
     ...(isSlow
       ? { sentence: 'The nodes are responding slowly.' }
-      : { sentence: describe(alarm.slice(0, 1)), rest: describe(alarm.slice(1)) }),
+      : { sentence: describe(alarm.toSpliced(1)), rest: describe(alarm.toSpliced(0, 1)) }),
     ...(asOfMs !== null && { note: `State as of ${clockTime(asOfMs)}` }),
     isCounting,
     action: isSlow ? null : chooseAction(cluster),

@@ -83,7 +83,12 @@ function present(cluster: ClusterView) {
     label: cluster.health.label,
     alarm: cluster.health.headline,
     problems: problems.map(({ cause, effects, finding: { remedy }, links, nodes, tone, workloads }) => ({
-      ...{ cause, effects, links, nodes, tone, workloads },
+      cause,
+      effects,
+      links,
+      nodes,
+      tone,
+      workloads,
       action: remedy && remedyText(remedy),
     })),
     rows: listCheckRows(cluster, problems, null).map(({ state, status, summary }) => [state, status, summary]),
