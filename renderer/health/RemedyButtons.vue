@@ -126,6 +126,10 @@ const mayChange = computed(
   <p v-for="{ text } in notes.filter((note) => note.text !== '')" :key="text" class="note" data-testid="diagnosis-note">
     {{ text }}
   </p>
+  <details v-for="{ checked } in notes.filter((note) => note.checked)" :key="checked" class="fold small-text">
+    <summary>What was checked</summary>
+    <p>{{ checked }}</p>
+  </details>
   <p v-if="failure !== null" class="note" data-testid="diagnosis-failed">The diagnosis has failed: {{ failure }}</p>
   <CommandBox v-if="command && !runsSteps" :command="command" :label="label" />
   <p v-if="isExamining" class="note row-2 muted small-text" role="status" data-testid="diagnosing">

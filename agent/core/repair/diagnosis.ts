@@ -18,6 +18,8 @@ import { confirmsFencing } from './signs-of-life.ts';
 export interface DiagnosisNote {
   readonly targets: readonly FixTarget[];
   readonly text: string;
+  /** What was examined in vain. */
+  readonly checked?: string;
   readonly commands: readonly ManualCommand[];
   /** The steps of these findings must not be run. */
   readonly replacesSteps?: true;
@@ -31,6 +33,8 @@ export interface Diagnosis {
   /** For unreachable nodes with a quorum of their own, or to keep the held side after all. Only the administrator knows that, so only menus have it. */
   readonly sideChoice: Offer | null;
 }
+
+const NO_CAUSE = 'The diagnosis has found no cause on the nodes.';
 
 const isAbsence = ({ fault, severity }: Finding): boolean => fault === 'node-absent' && severity !== 'info';
 
@@ -118,8 +122,10 @@ function toNote(cause: RepairCause, { causes }: RepairPlan, findings: readonly F
     return { targets: [toFixTarget(finding)], text: '', commands, replacesSteps: true };
   // The finding of a node that is cut off has the same advice.
   const isCutOff = findings.some((found) => isAbsence(found) && found.fix === 'diagnosis' && isOn(found, nodes));
-  if (kind === 'unknown')
-    return about(['node-absent', 'no-quorum'], [...details, ...listForecasts(causes), ...(isCutOff ? [] : [advice])]);
+  if (kind === 'unknown') {
+    const text = [NO_CAUSE, ...listForecasts(causes), ...(isCutOff ? [] : [advice])];
+    return { ...about(['node-absent', 'no-quorum'], text), checked: details.join(' ') };
+  }
   if (kind === 'split-brain') return about(['node-held'], [...details, advice]);
   return kind === 'tree-emptied' ? about(FAULTS_OF_KIND[kind] ?? [], [...details, advice]) : [];
 }
@@ -148,7 +154,7 @@ export function diagnose(
   const explained = causes.flatMap(withEffects);
   const unexplained = {
     targets: findings.filter((found) => found.fault === 'link-down' && !explained.includes(found)).map(toFixTarget),
-    text: 'The diagnosis has found no cause on the nodes.',
+    text: NO_CAUSE,
     commands: [],
   };
   const blocked = {

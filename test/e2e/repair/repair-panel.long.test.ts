@@ -72,7 +72,7 @@ for (const { name, prefix, start } of DEMOS)
     test('a node that is cut off gets its diagnosis, and no button', async () => {
       await demo.api.labCut([third]);
       await demo.waitFor('the diagnosis', () => cluster().islands.length > 1 && isDiagnosed());
-      if (name === 'demo') await at('diagnosis-note').getByText('These checks found nothing').waitFor();
+      if (name === 'demo') await at('diagnosis-note').getByText('found no cause on the nodes').waitFor();
       else {
         await at('finding-link-cause').getByTestId('do-not').waitFor();
         assert.deepEqual(

@@ -116,8 +116,13 @@ test('a split without a known cause, and a repair that is refused, are told on t
   const split = new SimulatedCluster('pacemaker', 3);
   split.node(2).network = 1;
   const listTexts = ({ allFindings, notes }: ReturnType<typeof diagnoseOf>): string =>
-    allFindings.flatMap((found) => listNotes(notes, found).map(({ text }) => `${found.id}: ${text}`)).join();
-  assert.match(listTexts(diagnoseOf(split)), /^node-absent: n3 cannot reach n1 and n2, although/);
+    allFindings
+      .flatMap((found) => listNotes(notes, found).map(({ checked = '', text }) => `${found.id}: ${text} ${checked}`))
+      .join();
+  assert.match(
+    listTexts(diagnoseOf(split)),
+    /^node-absent: The diagnosis has found no cause on the nodes\. n3 cannot reach n1 and n2, although/,
+  );
   const refused = new SimulatedCluster('pacemaker', 3);
   FAULTS['other key'](refused, refused.node(2));
   const diagnosis = diagnoseOf(refused, { ...refused.evidence(), hasOpenTrial: true });
