@@ -45,7 +45,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'intake/PasteDialog': ['analyze pasted', /^Analyze pasted/],
   'join/CreateDialog': ['new cluster', /^Create a cluster/],
   'join/JoinPanel': ['addnode', /^Join spare1/],
-  'marks/MarkDialog': ['color', /^Protect/],
+  'color-and-read-only/MarkDialog': ['color', /^Protect/],
   'may-stop/MayStopDialog': ['may-stop pve2', /^Is it safe to shut down pve2/],
   'palette/ShortcutsDialog': ['shortcuts', /^Keyboard/],
   'repair/RepairDialog': ['repair', /^Repair prod/],
