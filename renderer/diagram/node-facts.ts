@@ -1,10 +1,11 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
-import { NODE_STATES, type NodeStatus } from '../../agent/core/health/cluster/node-state.ts';
+import { NODE_STATES } from '../../agent/core/health/cluster/node-state.ts';
 import { matchesSearch } from '../../agent/core/search-text.ts';
 import { capitalize, toSentence } from '../../agent/core/typography.ts';
 import type { ClusterMember, ClusterView, LinkStatus, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { linkNames, listLinks, type BrokenPair } from '../words/member-links.ts';
+import { describeStatus } from '../words/node-status.ts';
 import { namesOnCards } from './short-names.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
@@ -98,12 +99,6 @@ function fastest(links: readonly LinkStatus[]): Map<number, number> {
     if (connected && latencyUs !== null) found.set(peer, Math.min(latencyUs, found.get(peer) ?? Infinity));
   }
   return found;
-}
-
-/** The badge beside the name of a node. */
-export function describeStatus({ state }: NodeStatus): { tone: Tone; words: string } {
-  const { isFailure, title } = NODE_STATES[state];
-  return { tone: isFailure ? 'bad' : state === 'online' ? 'good' : 'quiet', words: title };
 }
 
 /** The label is the state of the node. The tone and the words are those of its most important fact. */

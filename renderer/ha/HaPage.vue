@@ -4,7 +4,7 @@ import { computed, ref } from 'vue';
 import type { ClusterView, HaResource, HaRule, HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { PAGE_ASKS_AGAIN } from '../connection/freshness.ts';
-import { describeStatus } from '../diagram/node-facts.ts';
+import { describeStatus } from '../words/node-status.ts';
 import type { Tone } from '../words/host-words.ts';
 import { useGuests } from '../stores/guests.ts';
 import { useDialogs } from '../stores/dialogs.ts';

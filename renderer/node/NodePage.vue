@@ -9,7 +9,7 @@ import FindingList from '../health/FindingList.vue';
 import RemedyButtons from '../health/RemedyButtons.vue';
 import { SPAN_CHOICES, type Span } from '../link-history/graphs.ts';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
-import { describeStatus } from '../diagram/node-facts.ts';
+import { describeStatus } from '../words/node-status.ts';
 import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import NodeIncidents from '../timeline/NodeIncidents.vue';

@@ -11,7 +11,7 @@ import { find } from './match.ts';
 import { inGroups, type Group } from './order.ts';
 import { settingEntries } from './setting-entries.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
-import ResetCountdown from '../shell/ResetCountdown.vue';
+import ResetCountdown from '../ui/ResetCountdown.vue';
 import Name from '../ui/Name.vue';
 
 // Remembers the entries that were chosen in the palette lately, the newest first.

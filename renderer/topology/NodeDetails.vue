@@ -23,7 +23,7 @@ import Name from '../ui/Name.vue';
 import { canRemove, ifItFailedWords } from '../words/cluster-words.ts';
 import AdoptedFacts from './AdoptedFacts.vue';
 import MemberFacts from './MemberFacts.vue';
-import { describeStatus } from '../diagram/node-facts.ts';
+import { describeStatus } from '../words/node-status.ts';
 import { nodeEntries } from './node-menu.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 

@@ -12,7 +12,7 @@ import {
 import { nextTick, onScopeDispose, type VNode } from 'vue';
 import Button from './Button.vue';
 import IconButton from './IconButton.vue';
-import ResetCountdown from '../shell/ResetCountdown.vue';
+import ResetCountdown from './ResetCountdown.vue';
 import { useUnsavedGuard } from '../stores/unsaved-dialog.ts';
 
 defineOptions({ inheritAttrs: false });

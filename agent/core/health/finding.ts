@@ -258,15 +258,17 @@ export const NOT_LASTING = 'This fix does not last across a reboot.';
 /** The remedy with its commands, for a place that has only text. */
 export const remedyText = ({ byHand, confirmation, doNot, isTemporary, steps = [], text }: Remedy): string =>
   [
-    ...[text, byHand, doNot].flatMap((part) => part || []),
+    ...[doNot, text, byHand].flatMap((part) => part || []),
     ...(confirmation === undefined ? [] : [`Confirm this first: ${confirmation}`]),
     ...steps.map(({ command, node }) => `On ${node}, run "${command}".`),
     ...(isTemporary ? [NOT_LASTING] : []),
   ].join(' ');
 
-/** The message and the remedy, for one line of text. */
-export const findingText = ({ message, remedy }: Finding<string>): string =>
-  remedy === null ? message : `${message} ${remedyText(remedy)}`;
+/** The message, the tool's words and the remedy, for one line of text. */
+export const findingText = ({ message, quote, remedy }: Finding<string>): string =>
+  [message, quote && `${quote.tool} on ${quote.node}: "${quote.text}"`, remedy && remedyText(remedy)]
+    .filter(Boolean)
+    .join(' ');
 
 /** A sentence for each effect. What a node reports of itself only repeats the cause, so it is left out. */
 export const listEffects = ({ effects = [] }: Finding<string>): string[] => [

@@ -2,7 +2,7 @@
 import { capitalizeCommonWord } from '../typography.ts';
 import { chosen, evidenceLine, evidenceSilence, iso, unusualLines } from './evidence-lines.ts';
 import type { EvidenceLine, Incident, IncidentCause, RingState } from './incident.ts';
-import { withoutSecrets } from './lines/secrets.ts';
+import { withoutSecrets } from '../tool-output/secrets.ts';
 import type { Entry } from './log-file.ts';
 import { recoveries } from './recoveries.ts';
 import { RingStates } from './ring-states.ts';

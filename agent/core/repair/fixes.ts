@@ -73,7 +73,8 @@ export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
     nodes,
     title: withoutFullStop(message),
     details: evidence.map(({ node, text }) => `${node}: ${text}`),
-    advice: isSelected === true ? null : (remedy?.text ?? null),
+    // A warning holds also when Repair runs the steps.
+    advice: [remedy?.doNot, isSelected !== true && remedy?.text].filter(Boolean).join(' ') || null,
     commands: isSelected === true ? [] : stepsOf(finding).map(({ command, node }) => ({ where: node, command })),
     finding,
     ...(isSelected !== undefined && { isSelected }),

@@ -5,7 +5,7 @@ import { formatChecks, formatProblems } from '../health/presenter/plain-text.ts'
 import type { AssessedCluster } from '../health/presenter/shown.ts';
 import { withFindings } from '../health/verdict.ts';
 import { sidesOf, type Explanation } from '../incidents/incident.ts';
-import { REMOVED } from '../incidents/lines/secrets.ts';
+import { REMOVED } from '../tool-output/secrets.ts';
 import { LineSplitter } from '../incidents/lines/split-lines.ts';
 import { explainNodes, logText, readingNotes, readNodeLogs } from '../incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../incidents/nodes/read-nodes.ts';

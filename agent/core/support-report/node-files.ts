@@ -5,7 +5,7 @@ import { gunzipped } from '../intake/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';
 import { quote } from '../shell-word.ts';
-import { REMOVED } from '../incidents/lines/secrets.ts';
+import { REMOVED } from '../tool-output/secrets.ts';
 import { withoutFullStop } from '../typography.ts';
 
 /** Patterns of the shell, by the words that name them when they are missing. */

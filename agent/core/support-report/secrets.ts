@@ -1,5 +1,5 @@
 /** Removes passwords, tokens and keys from the files and logs of a report. In doubt it removes too much. */
-import { REMOVED, rule, SECRET_NAME, withoutSecrets } from '../incidents/lines/secrets.ts';
+import { REMOVED, rule, SECRET_NAME, withoutSecrets } from '../tool-output/secrets.ts';
 import { KNOWN_PROGRAMS } from '../incidents/signs/read-sign.ts';
 import { lookupTable } from '../lookup-table.ts';
 

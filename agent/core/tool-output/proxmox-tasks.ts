@@ -1,5 +1,5 @@
 /** Reads why the HA of Proxmox VE could not start or stop a guest. The LRM only logs that it failed, and the task log has the cause. Pure. */
-import { withoutSecrets } from '../incidents/lines/secrets.ts';
+import { withoutSecrets } from './secrets.ts';
 import { SECRET_LINES } from './secret-lines.ts';
 
 /** The last start or stop of a guest on one node, if it has failed. */

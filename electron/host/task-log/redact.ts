@@ -1,6 +1,6 @@
 /** Removes keys and passwords from the entries of the command log. In doubt it removes too much. Pure. */
 import { hideInlineKey } from '../../../agent/core/conf/inline-key.ts';
-import { REMOVED } from '../../../agent/core/incidents/lines/secrets.ts';
+import { REMOVED } from '../../../agent/core/tool-output/secrets.ts';
 import { SecretFilter } from '../../../agent/core/support-report/secrets.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
 

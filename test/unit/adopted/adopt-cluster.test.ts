@@ -140,7 +140,7 @@ describe('what is said of an adopted cluster', () => {
     assert.equal(found[0], 'corosync.conf lists 10.243.114.11 for db1 on link 0, but db1 does not have that address.');
     assert.doesNotMatch(found.join(' '), /Link 0 /);
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
-    assert.equal(down, 'Link 0 between db1 and db2 is down.');
+    assert.equal(down, 'Link 0 is down on db2.', 'db1 reaches db3 on it');
   });
   test('an interface that is down, and not a missing address', () => {
     const addresses = said('3: eth1    inet 192.0.2.1/24 scope global eth1\n');

@@ -3,7 +3,7 @@ import { familyOf, isInSubnet, networkOf, plainAddress } from '../../conf/addres
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
 import { listDeadNics } from './carrier.ts';
-import type { LinkNode, NetworkEvidence, Nic } from './evidence.ts';
+import type { LinkFault, LinkNode, NetworkEvidence, Nic } from './evidence.ts';
 import { findIptablesDrop } from './iptables.ts';
 import { findNftDrops } from './nftables.ts';
 import type { Packet } from './packet-filter.ts';
@@ -22,15 +22,6 @@ export interface LinkEnd {
   /** Corosync runs with this address and port, so it should be sending. */
   readonly isSending: boolean;
   readonly isKnet: boolean;
-}
-
-export interface LinkFault {
-  /** A clause that "on NODE" can follow. */
-  readonly title: string;
-  readonly evidence: string;
-  readonly advice: string;
-  /** Empty when no command can fix it. All nodes run their first command before any runs its second. */
-  readonly commands: readonly string[];
 }
 
 /** `all`: the ends of this link on all nodes. */

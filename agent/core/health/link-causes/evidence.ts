@@ -93,3 +93,13 @@ export interface LinkNode {
   readonly loadedKeys: ReadonlyMap<string, string>;
   readonly network: NetworkEvidence | null;
 }
+
+/** The cause of a link that is down on one node. */
+export interface LinkFault {
+  /** A clause that "on NODE" can follow. */
+  readonly title: string;
+  readonly evidence: string;
+  readonly advice: string;
+  /** Empty when no command can fix it. All nodes run their first command before any runs its second. */
+  readonly commands: readonly string[];
+}

@@ -4,8 +4,8 @@ import { cmapOf, linksOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { Evidence } from '../finding.ts';
 import { runtimeMembers } from '../../tool-output/read-cmap.ts';
-import { CHECKS, type LinkEnd, type LinkFault } from './checks.ts';
-import type { LinkNode } from './evidence.ts';
+import { CHECKS, type LinkEnd } from './checks.ts';
+import type { LinkFault, LinkNode } from './evidence.ts';
 
 const DEFAULT_PORT = 5405;
 

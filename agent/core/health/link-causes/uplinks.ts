@@ -1,7 +1,6 @@
 /** Finds a bridge or bond that leads to no NIC, as after a NIC has got a new name. It has no carrier, although no cable is at fault. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import type { LinkFault } from './checks.ts';
-import type { NetworkEvidence, Nic } from './evidence.ts';
+import type { LinkFault, NetworkEvidence, Nic } from './evidence.ts';
 
 export const GUEST_PORT = /^(tap|veth|fwpr|fwln|vnet)/;
 

@@ -128,7 +128,9 @@ export function composeAlarm(situation: Situation): Alarm {
   // The lead of a finding without a separate cause names its own nodes and workloads.
   const told = leading !== undefined && cause === leading.lead ? leading : undefined;
   const isToldNode = ({ name, status: { state } }: NodeFacts): boolean =>
-    state === 'cut-off' ? told?.id === 'split-brain' : (state === 'stopped' || state === 'stray') && told?.check === 'quorum' && told.nodes.includes(name);
+    state === 'cut-off'
+      ? told?.id === 'split-brain'
+      : (state === 'stopped' || state === 'stray') && told?.check === 'quorum' && told.nodes.includes(name);
   const out = facts.nodes.filter(({ status }) => NODE_STATES[status.state].isFailure);
   const isToldOutage = ({ fate, id }: Outage): boolean =>
     told?.workloads?.some((own) => own.id === id && own.fate === fate) === true;

@@ -1,7 +1,7 @@
 /** Finds a line of an incident in the logs again, with the lines before and after it. */
 import type { EvidenceLine } from '../incident.ts';
 import { LineParser, type LogLine } from './parse-lines.ts';
-import { REMOVED } from './secrets.ts';
+import { REMOVED } from '../../tool-output/secrets.ts';
 import { LineSplitter } from './split-lines.ts';
 
 export interface LinesAround {

@@ -1,6 +1,6 @@
 /** Quotes the warnings that were logged when an incident with an open cause began. They prove nothing, but they must not be hidden. */
 import { visibleLine } from '../../visible-text.ts';
-import { withoutSecrets } from '../lines/secrets.ts';
+import { withoutSecrets } from '../../tool-output/secrets.ts';
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { chainOf, hasLines, type Episode, type Reason } from './episode.ts';

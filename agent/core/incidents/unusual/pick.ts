@@ -1,6 +1,6 @@
 /** Picks the lines that no rule accounts for, and that are rare in their node's log or severe. */
 import { visibleLine } from '../../visible-text.ts';
-import { withoutSecrets } from '../lines/secrets.ts';
+import { withoutSecrets } from '../../tool-output/secrets.ts';
 import type { Entry } from '../log-file.ts';
 import { chainOf, coveredAt, type Episode } from '../rules/episode.ts';
 import { isInService } from '../rules/lone-lines.ts';

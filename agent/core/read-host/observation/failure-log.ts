@@ -1,6 +1,6 @@
 /** Reads from the journal what a resource agent, a fence agent or a systemd unit said when Pacemaker's action on it failed. Pure. */
 import type { AgentLine, FailureLog } from '../../health/observation/pacemaker-facts.ts';
-import { withoutSecrets } from '../../incidents/lines/secrets.ts';
+import { withoutSecrets } from '../../tool-output/secrets.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { quote } from '../../shell-word.ts';
 import { SECRET_LINES } from '../../tool-output/secret-lines.ts';

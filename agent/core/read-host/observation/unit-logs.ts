@@ -1,5 +1,5 @@
 /** Reads the last log lines of the cluster services that are stopped, and of those that a node which is out depends on. Pure. */
-import { withoutSecrets } from '../../incidents/lines/secrets.ts';
+import { withoutSecrets } from '../../tool-output/secrets.ts';
 import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
 import { NO_FILE } from '../../tool-output/sections.ts';
 
