@@ -46,6 +46,14 @@ const CUT_RING = `nft 'add table inet cut; add chain inet cut in { type filter h
 add chain inet cut out { type filter hook output priority 0; };
 add rule inet cut in udp dport 5405-5412 drop; add rule inet cut out udp dport 5405-5412 drop'`;
 
+const SLOW_SYSTEMCTL = '/usr/local/sbin/systemctl';
+/** The last reload of one timer takes until the next trial has written its unit. Meanwhile systemd enables no unit. */
+const HOLD_RELOAD = `#!/bin/sh
+case $* in *' enable ringmaster-trial.service') sleep 3 ;; esac
+[ "$1" = daemon-reload ] && [ ! -e /run/held ] && grep -q ringmaster-trial /proc/self/cgroup || exec /usr/bin/systemctl "$@"
+touch /run/held
+until [ -e /etc/systemd/system/ringmaster-trial.service ]; do sleep 0.01; done`;
+
 describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-trial-'));
   let cluster: PcsCluster;
@@ -200,6 +208,18 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       assert.doesNotMatch(token, /4200/);
     await waitFor('a healthy cluster', () => view()?.health.isSound === true);
     await apply((text) => setValue(text, 'totem', 'token', '4200'));
+    await app.api.revertConf(id());
+  });
+
+  test('a trial starts while the timer of the last one is removing itself', async (t) => {
+    const hp2 = cluster.nodes[1];
+    await showsOnline(3);
+    await apply((text) => setValue(text, 'totem', 'token', '4300'));
+    await hp2.run(`cat > ${SLOW_SYSTEMCTL} <<'END'\n${HOLD_RELOAD}\nEND\nchmod 755 ${SLOW_SYSTEMCTL}`);
+    t.after(() => hp2.run(`rm ${SLOW_SYSTEMCTL}`));
+    await app.api.revertConf(id());
+    await hp2.run(`timeout 60 sh -c 'until [ -e /run/held ]; do sleep 0.2; done'`);
+    await apply((text) => setValue(text, 'totem', 'token', '4300'));
     await app.api.revertConf(id());
   });
 

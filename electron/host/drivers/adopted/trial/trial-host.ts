@@ -176,7 +176,11 @@ decided() { [ -e ${dir}/decided ]; }
 over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { [ ! -e ${dir}/disarmed ] || ! rollback_timer_runs; }; }
 # A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it rolled back.
 for _ in 1 2 3 4 5 6 7 8; do if ! decided || over; then break; fi; sleep 1; done
-if over; then leave_no_trace; fi
+# Its timer may be removing that trial right now, and would delete the files of this one.
+if over; then
+  [ ! -d /run/systemd/system ] || systemctl stop ringmaster-trial.service 2>/dev/null
+  leave_no_trace
+fi
 # Broken off before anything was changed.
 if [ ! -s ${dir}/meta.json ] && [ ! -e ${dir}/added ] && [ ! -e ${dir}/linked ] && ! rollback_timer_runs; then leave_no_trace; fi
 if decided; then echo 'it is still rolling back from another change'; exit 73; fi
