@@ -7,7 +7,7 @@ import { readSbdStartSettings, type SbdStartSettings } from '../edit-conf/sbd-st
 import { restartEngine } from '../engine/restart-engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { installGuestPrograms } from '../../guests/needs/install-programs.ts';
-import { whyNotHere } from '../../guests/needs/needs.ts';
+import { findLacks } from '../../guests/needs/needs.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { installResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
@@ -171,12 +171,9 @@ const guestsAmong = async ({ tree }: Node, vmids: readonly number[]): Promise<Gu
   (await guestFiles(tree, null)).filter(({ vmid }) => vmids.includes(vmid));
 
 async function whyNotEach(node: Node, vmids: readonly number[]): Promise<Record<number, string>> {
-  const found: Record<number, string> = {};
-  for (const guest of await guestsAmong(node, vmids)) {
-    const why = await whyNotHere(guest, await storagesOf(node.tree));
-    if (why !== null) found[guest.vmid] = why;
-  }
-  return found;
+  if (vmids.length === 0) return {};
+  const lacks = await findLacks(await guestsAmong(node, vmids), await storagesOf(node.tree));
+  return Object.fromEntries([...lacks].map(([{ vmid }, { reason }]) => [vmid, reason]));
 }
 
 async function missing(wanted: readonly string[]): Promise<string[]> {

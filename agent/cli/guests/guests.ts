@@ -15,6 +15,7 @@ import { UnreadableFiles } from '../../guests/service/report-unreadable.ts';
 import { shutDownGuests } from '../../guests/service/shut-down.ts';
 import { haGuests } from '../../guests/ha/ha-guests.ts';
 import { lookAfterHolds } from '../../guests/ha/look-after-holds.ts';
+import { reportGuestSupport } from '../../guests/ha/report-support.ts';
 import { installResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { prepareLibvirt } from '../../guests/vm/libvirt-daemon.ts';
 import { bootId } from '../../os/boot-id.ts';
@@ -109,6 +110,7 @@ async function serve(
     repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => resumeMigrations(ports)),
     repeat('HA', ports, lookAfterHolds(ports), HOLDS_MS),
+    repeat('failover check', ports, reportGuestSupport(ports), HOLDS_MS),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
     repeat('files', ports, () => unreadable.look(), FILES_MS),
   ];

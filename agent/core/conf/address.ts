@@ -28,6 +28,10 @@ function parseIpv6(text: string): ipaddr.IPv6 | null {
 
 const parse = (text: string): Address | null => (text.includes(':') ? parseIpv6(text) : parseIpv4(text));
 
+/** Only four decimal numbers, because programs disagree on notations such as `010` and `10.1`. */
+export const isPlainIpv4 = (text: string): boolean =>
+  /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?=\d)|$)){4}$/.test(text);
+
 /** Returns an IPv4 address as 32 bits, or null. `10.9` is 10.0.0.9, and `010` is octal. */
 export const readIpv4 = (text: string): number | null =>
   parseIpv4(text)?.octets.reduce((sum, byte) => sum * 256 + byte, 0) ?? null;

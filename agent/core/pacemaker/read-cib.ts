@@ -9,6 +9,7 @@ import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuration.ts';
 import type { Constraints } from '../health/observation/pacemaker-facts.ts';
 import { readConstraints, readExclusions } from './constraints.ts';
+import { readFloatingChoices } from './resource-parameters.ts';
 import { readLimits, readSwitches } from './switches.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
@@ -28,7 +29,7 @@ const FENCING_PROPERTIES = '(stonith-|fencing-)[a-z-]*|no-quorum-policy|priority
 const DEVICE_OPTIONS =
   'pcmk_(delay_base|delay_max|reboot_timeout|monitor_retries|action_limit)|action|method|delay|power_timeout';
 const LIMITS = 'placement-strategy|(clone|promoted|master)(-node)?-max|#health[a-zA-Z0-9_-]*';
-const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|${LIMITS}|pcmk_host_[a-z-]*|have-watchdog|cluster-name|maintenance(-mode)?|is-managed|(ringmaster-)?standby|ip|ipv6addr|server`;
+const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|${LIMITS}|pcmk_host_[a-z-]*|have-watchdog|cluster-name|maintenance(-mode)?|is-managed|(ringmaster-)?standby|ip|ipv6addr|nic|(cidr_)?netmask|server`;
 
 const pick = (pairs: ReadonlyMap<string, string>, names: string): Record<string, string> =>
   Object.fromEntries([...pairs].filter(([name]) => new RegExp(`^(${names})$`).test(name)));
@@ -88,6 +89,7 @@ export function summarizeCib(text: string): CibSummary {
       maintenanceMode: configuration.properties.get('maintenance-mode') ?? '',
       isFencingEnabled: isFencingEnabled(configuration),
       exclusions: readExclusions(root),
+      floating: readFloatingChoices(root),
       switches: readSwitches(root),
       limits: readLimits(root, configuration.properties),
       remoteAddresses: Object.fromEntries(

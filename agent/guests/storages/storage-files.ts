@@ -84,6 +84,14 @@ export async function existing(paths: readonly string[]): Promise<string[]> {
   return paths.filter((_, index) => found[index]);
 }
 
+/** Those of the paths that do not exist. It takes one process, however many they are. `what` has them, such as a storage. */
+export async function listMissing(what: string, paths: readonly string[]): Promise<string[]> {
+  const script = `${LOOK}for path; do
+  [ -e "$path" ] || { facts=$(look -L -c %f -- "$path") || exit; [ -n "$facts" ]; } || printf '%s\\0' "$path"
+done`;
+  return (await runLimited(what, script, paths, CALL_MS)).split('\0').slice(0, -1);
+}
+
 /** The paths without links, in the same order. They need not exist. */
 export async function realPaths(paths: readonly string[]): Promise<string[]> {
   if (paths.length === 0) return [];

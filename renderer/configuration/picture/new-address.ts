@@ -1,5 +1,6 @@
 /** Tells whether a value that was typed in the diagram of a running cluster needs new addresses on the interfaces. Pure. */
-import { contains, isPlainIpv4 } from '../../../agent/core/changes/addresses/cidr.ts';
+import { isPlainIpv4 } from '../../../agent/core/conf/address.ts';
+import { contains } from '../../../agent/core/changes/addresses/cidr.ts';
 import { model, parse } from '../../../agent/core/conf/index.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import type { AddressSubject } from '../../stores/dialogs.ts';

@@ -1,5 +1,5 @@
 /** An IPv4 address with the length of its subnet's prefix. Pure. */
-import { broadcastOf, isInSubnet, networkOf, specialOf } from '../../conf/address.ts';
+import { broadcastOf, isInSubnet, isPlainIpv4, networkOf, specialOf } from '../../conf/address.ts';
 import { err, ok, type Result } from '../../result.ts';
 
 export interface Cidr {
@@ -11,10 +11,6 @@ export const formatCidr = ({ address, prefix }: Cidr): string => `${address}/${p
 export const subnetOf = ({ address, prefix }: Cidr): string => networkOf(address, prefix);
 export const contains = (subnet: Cidr, address: string): boolean => isInSubnet(address, subnet.address, subnet.prefix);
 export const netmaskOf = (prefix: number): string => networkOf('255.255.255.255', prefix).replace(/\/.*/, '');
-
-/** Only four decimal numbers, because programs disagree on notations such as `010` and `10.1`. */
-export const isPlainIpv4 = (text: string): boolean =>
-  /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?=\d)|$)){4}$/.test(text);
 
 /** Reads the address of a host. `defaultPrefix` applies where the text has none. Errors are sentences. */
 export function readHostCidr(text: string, defaultPrefix: number | null): Result<Cidr, string> {

@@ -1,8 +1,9 @@
 /** The network of one node, as electron/host/node-scripts/address-facts.sh prints it. Pure. */
+import { isPlainIpv4 } from '../../conf/address.ts';
 import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
-import { isPlainIpv4, type Cidr } from './cidr.ts';
+import { readResources, type Resource } from '../../pacemaker/resource-parameters.ts';
+import type { Cidr } from './cidr.ts';
 import type { NetworkFile } from './network-file.ts';
-import { readResources, type Resource } from './resources.ts';
 
 export interface NodeAddress extends Cidr {
   readonly device: string;

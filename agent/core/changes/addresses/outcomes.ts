@@ -3,7 +3,8 @@ import { isInNetwork, listNetworks, readTransfers } from '../../conf/datacenter.
 import type { DependentAnswer } from '../dependents/change.ts';
 import type { NodeNetwork } from './node-network.ts';
 import type { KnownCluster, KnownNode } from './plan-moves.ts';
-import { canStart, findMove, findReach, listOwnAddresses, type MovingCluster } from './reach.ts';
+import { canStart } from '../../conf/floating-address.ts';
+import { findMove, findReach, listOwnAddresses, type MovingCluster } from './reach.ts';
 import { isUsedOn, listServers, resolveServer } from './servers.ts';
 import { listStorageSessions } from './uses/connections.ts';
 

@@ -1,7 +1,8 @@
 /** Turns a request for new addresses into the move of each node, or says why it cannot work. Pure. */
+import { isPlainIpv4 } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { contains, formatCidr, isPlainIpv4, readHostCidr, subnetOf, type Cidr } from './cidr.ts';
+import { contains, formatCidr, readHostCidr, subnetOf, type Cidr } from './cidr.ts';
 import type { NodeNetwork, Route } from './node-network.ts';
 
 /** `to` is an address with its prefix length. A changed address keeps its prefix length if `to` has none. */

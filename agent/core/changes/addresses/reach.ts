@@ -1,8 +1,8 @@
 /** Says how a change of addresses affects the way from a node to another address. Pure. */
-import { contains, isPlainIpv4, type Cidr } from './cidr.ts';
+import { isPlainIpv4 } from '../../conf/address.ts';
+import { contains, type Cidr } from './cidr.ts';
 import type { NodeAddress, NodeNetwork, Route } from './node-network.ts';
 import type { KnownCluster, KnownNode, Move } from './plan-moves.ts';
-import type { Floating } from './resources.ts';
 
 export interface MovingCluster extends KnownCluster {
   readonly moves: readonly Move[];
@@ -63,14 +63,3 @@ export function findReach(cluster: MovingCluster, node: KnownNode, address: stri
   const gateway = isNeighbor || routes[0]?.device !== device ? null : routes[0]?.gateway;
   return gateway && contains(from, gateway) ? 'new-source' : 'unaffected';
 }
-
-/**
- * Whether IPaddr2 can start the address on a node with these addresses. Unless it has both `nic` and `cidr_netmask`, it needs a
- * connected subnet that covers its own (findif.sh of resource-agents).
- */
-export const canStart = ({ nic, prefix }: Floating, address: string, own: readonly NodeAddress[]): boolean =>
-  (nic !== null && prefix !== null) ||
-  own.some(
-    (subnet) =>
-      contains(subnet, address) && subnet.prefix <= (prefix ?? 32) && subnet.device === (nic ?? subnet.device),
-  );

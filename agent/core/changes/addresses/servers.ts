@@ -1,13 +1,13 @@
 /** Lists the hosts that the storages, mounts, resources, fence devices and the QDevice of a node name. Pure. */
+import { isPlainIpv4 } from '../../conf/address.ts';
 import { parseHostsFile } from '../../conf/hosts-file.ts';
 import { deviceOf } from '../../conf/index.ts';
 import { storageKindOf } from '../../conf/storage-kinds.ts';
 import { storageServers } from '../../firewall/rules/service-flows.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
-import { isPlainIpv4 } from './cidr.ts';
 import type { NodeNetwork } from './node-network.ts';
 import type { KnownCluster, KnownNode } from './plan-moves.ts';
-import type { Parameter, Resource } from './resources.ts';
+import type { Parameter, Resource } from '../../pacemaker/resource-parameters.ts';
 
 export interface Server {
   readonly kind: 'storage' | 'resource' | 'fence' | 'qdevice';

@@ -4,6 +4,7 @@ import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-pro
 import { isOrAre } from '../../counted.ts';
 import { quoteFencing } from '../pacemaker/agent-words.ts';
 import { listLevels } from '../pacemaker/fencing-levels.ts';
+import { ofResources, withId } from '../pacemaker/lookup.ts';
 import { isOptedIn } from '../pacemaker/why-stopped.ts';
 import { isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
@@ -36,22 +37,68 @@ export type Coverage =
       readonly lacksSbd: boolean;
     }
   /** Each fencing level has a device that cannot fence the node. */
-  | { readonly kind: 'missing'; readonly gap: 'level' };
+  | { readonly kind: 'missing'; readonly gap: 'level' }
+  /** The configuration is right. `failed`: these devices do not work now. `offline`: no node that may use them is online. */
+  | { readonly kind: 'missing'; readonly gap: 'failed' | 'offline'; readonly devices: readonly string[] }
+  /** The last attempt to fence the node has failed, and nothing shows that the next one would work. */
+  | { readonly kind: 'missing'; readonly gap: 'attempt' };
 
 type Gap = Extract<Coverage, { kind: 'missing' }>;
 
+const describeBroken = (ids: readonly string[]): string =>
+  `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
+
+/** The configuration is at fault, and not the present state of the devices or nodes. */
+export const isUnconfigured = ({ gap }: Gap): boolean => gap === 'device' || gap === 'level';
+
 export function describeGap(coverage: Gap, node: string): string {
   if (coverage.gap === 'level') return `Each fencing level of ${node} has a device that cannot fence it.`;
+  if (coverage.gap === 'attempt') return `The last attempt to fence ${node} failed.`;
+  if (coverage.gap !== 'device') {
+    const { devices, gap } = coverage;
+    return gap === 'failed'
+      ? `${describeBroken(devices)}.`
+      : `No node that may use ${listed(devices)} to fence ${node} is online.`;
+  }
   const { lacksSbd, unusable } = coverage;
   return unusable.length > 0
     ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or not allowed on any other node.`
     : `No fence device lists ${node}${lacksSbd ? ', and sbd is not running there' : ''}.`;
 }
 
-export function findCoverage(
-  cluster: Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'>,
-  node: string,
-): Coverage {
+/** The fencer uses a device that has failed, but not one that is disabled, or banned from its node. */
+function listAllowed({ cib, status }: Fencing, id: string, peers: readonly string[]): readonly string[] {
+  const { isWanted = true, parents = [] } = withId(status.resources, [id])[0] ?? {};
+  const ids = [id, ...parents];
+  const banned = ofResources(status.bans, ids).map(({ node }) => node);
+  const scene = { status, constraints: cib?.constraints };
+  return isWanted ? peers.filter((name) => !banned.includes(name) && isOptedIn(scene, ids, name)) : [];
+}
+
+/** A start and a monitor both log in to the device. After a failed start, Pacemaker tries it on the next node. */
+function hasFailedFor({ status }: Fencing, id: string, executors: readonly string[]): boolean {
+  const [device] = withId(status.resources, [id]);
+  if (device === undefined) return false;
+  const failures = ofResources(status.failedActions, [id]);
+  const failedOn = [
+    ...failures.flatMap(({ node, operation }) => (operation === 'start' ? node : [])),
+    ...(device.failedOn ?? []),
+  ];
+  const worksOn = device.state === 'starting' && !device.isClone ? [] : device.nodes;
+  if (worksOn.length === 0) return device.state === 'failed' || failedOn.length > 0;
+  return executors.length > 0 && executors.every((name) => failedOn.includes(name) && !worksOn.includes(name));
+}
+
+/** The nodes that no device has fenced since an attempt failed. On our agent, a confirmation by hand ends that. */
+const listFailedTargets = ({ isOurs, status }: Fencing): string[] => [
+  ...(status.unfenced ?? []),
+  ...(isOurs ? [] : (status.confirmedByHand ?? [])),
+];
+
+type Fencing = Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'> & Partial<Pick<PacemakerCluster, 'isOurs'>>;
+
+/** Says whether the other nodes could fence this one now. */
+export function findCoverage(cluster: Fencing, node: string): Coverage {
   const { cib, status } = cluster;
   if (cib?.fenceDevices === undefined) return { kind: 'unknown' };
   if (!cib.options.isFencingEnabled) return { kind: 'disabled' };
@@ -64,16 +111,12 @@ export function findCoverage(
   const listing = cib.fenceDevices.filter(
     ({ targets }) => targets.length === 0 || targets.some((target) => target.toLowerCase() === node.toLowerCase()),
   );
-  const peers = status.nodes.filter(({ name, nodeId }) => name !== node && nodeId !== null);
-  // The fencer uses a device that has failed, but not one that is disabled, or banned from its node.
-  const isUsable = (id: string): boolean => {
-    const { isWanted = true, parents = [] } = status.resources.find((resource) => resource.id === id) ?? {};
-    const ids = [id, ...parents];
-    const isAllowed = (name: string): boolean =>
-      !status.bans?.some((ban) => ban.node === name && ids.includes(ban.resource)) &&
-      isOptedIn({ status, constraints: cib.constraints }, ids, name);
-    return isWanted && (peers.length === 0 || peers.some(({ name }) => isAllowed(name)));
-  };
+  const others = status.nodes.filter(({ name, nodeId }) => name !== node && nodeId !== null);
+  const peers = others.map(({ name }) => name);
+  const isUsable = (id: string): boolean =>
+    peers.length === 0
+      ? (withId(status.resources, [id])[0]?.isWanted ?? true)
+      : listAllowed(cluster, id, peers).length > 0;
   const devices = listing.filter(({ id }) => isUsable(id) && agentOf(id) !== 'fence_watchdog');
   const watchdogs = cib.fenceDevices.filter(({ id }) => agentOf(id) === 'fence_watchdog');
   const sbd = cluster.observationOf(node)?.sbd;
@@ -95,13 +138,28 @@ export function findCoverage(
       lacksSbd: unusable.length === 0 && usesWatchdog && runsSbd === false,
     };
   }
+  const hasLevel = (ids: readonly string[]): boolean =>
+    levels.length === 0 ? ids.length > 0 : levels.some((level) => level.every((id) => ids.includes(id)));
   if (devices.length === 0 && runsSbd === null) return { kind: 'unknown' };
-  if (levels.length > 0 && !levels.some((level) => level.every((id) => usable.includes(id))))
-    return { kind: 'missing', gap: 'level' };
+  if (!hasLevel(usable)) return { kind: 'missing', gap: 'level' };
+  const online = others.flatMap(({ name, state }) => (state === 'offline' || state === 'unclean' ? [] : name));
+  const executors = devices.map(({ id }) => ({ id, nodes: listAllowed(cluster, id, online) }));
+  const failed = executors.flatMap(({ id, nodes }) => (hasFailedFor(cluster, id, nodes) ? id : []));
+  // Without any other node, the forecast has no quorum or no target, and says so.
+  const unreached = executors.flatMap(({ id, nodes }) => (online.length > 0 && nodes.length === 0 ? id : []));
+  const working = usable.filter((id) => !failed.includes(id) && !unreached.includes(id));
+  if (!hasLevel(working))
+    return failed.length > 0
+      ? { kind: 'missing', gap: 'failed', devices: failed }
+      : { kind: 'missing', gap: 'offline', devices: unreached };
+  const left = devices.filter(({ id }) => working.includes(id));
+  if (runsSbd === null && !hasLevel(left.map(({ id }) => id))) return { kind: 'unknown' };
+  if (!(hasWatchdog && runsSbd && levels.length === 0) && listFailedTargets(cluster).includes(node))
+    return { kind: 'missing', gap: 'attempt' };
   return {
     kind: 'covered',
-    devices: [...devices.map(({ id }) => id), ...(runsSbd === true || hasWatchdog ? ['sbd'] : [])],
-    unsure: devices.flatMap(({ id, targets }) => (targets.length === 0 ? id : [])),
+    devices: [...left.map(({ id }) => id), ...(runsSbd === true || hasWatchdog ? ['sbd'] : [])],
+    unsure: left.flatMap(({ id, targets }) => (targets.length === 0 ? id : [])),
   };
 }
 
@@ -196,7 +254,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   const { cib, nameOf, status } = cluster;
   const bare = listFenceTargets(cluster).flatMap((name) => {
     const coverage = findCoverage(cluster, name);
-    return coverage.kind === 'missing' ? { name, node: nameOf(name), coverage } : [];
+    return coverage.kind === 'missing' && isUnconfigured(coverage) ? { name, node: nameOf(name), coverage } : [];
   });
   if (bare.length === 0) return [];
   const nodes = bare.map(({ node }) => node);
@@ -241,14 +299,19 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
 }
 
 function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
+  // A device may also work only on the node that it is to fence.
+  const needed = listFenceTargets(cluster).flatMap((name) => {
+    const coverage = findCoverage(cluster, name);
+    return coverage.kind === 'missing' && coverage.gap === 'failed' ? coverage.devices : [];
+  });
   const broken = cluster.workloads.filter(
-    ({ isFenceDevice, isManaged, isWanted, nodes, state }) =>
-      isFenceDevice && isWanted && isManaged && nodes.length === 0 && state === 'failed',
+    ({ id, isFenceDevice, isManaged, isWanted, nodes, state }) =>
+      needed.includes(id) || (isFenceDevice && isWanted && isManaged && nodes.length === 0 && state === 'failed'),
   );
   if (broken.length === 0) return [];
   const ids = idsOf(broken);
   const failures = listFailures(cluster, ids);
-  const summary = `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
+  const summary = describeBroken(ids);
   const text =
     'Check the address and the password of the device, and that its agent is installed on all nodes. Pacemaker starts it again when the failures are cleared.';
   return [
@@ -264,7 +327,7 @@ function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
 
 function findPastFailures(cluster: PacemakerCluster): Finding[] {
   const { nameOf, status } = cluster;
-  const failed = [...(status.unfenced ?? []), ...(cluster.isOurs ? [] : (status.confirmedByHand ?? []))];
+  const failed = listFailedTargets(cluster);
   const names = status.nodes.flatMap(({ name, state }) =>
     state !== 'unclean' && failed.includes(name) && !cluster.isStale(name) ? name : [],
   );

@@ -14,6 +14,7 @@ import type { KnetLink, Pause, RingStatistics } from '../../tool-output/read-cma
 import type { Cabling } from '../topology/cabling.ts';
 import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
+import type { GuestSupport, ResourceSupport } from './node-needs.ts';
 import type { Hold } from './hold.ts';
 import type { Constraints, FailureLog, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
@@ -278,6 +279,9 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly guests: Fact<{ readonly running: readonly string[]; readonly leaving: readonly string[] }>;
   readonly pacemaker: Fact<PacemakerStatus>;
   readonly scheduler?: Fact<SchedulerForecast>;
+  readonly resourceSupport?: Fact<ResourceSupport>;
+  /** Only a node of our agent has it, and only in a cluster with HA guests. */
+  readonly guestSupport?: Fact<GuestSupport>;
   readonly pcsd?: Fact<PcsdStates>;
   /** It is read only while Pacemaker lists a failure, so it may be older than the status. */
   readonly failureLog?: Fact<FailureLog>;

@@ -1,4 +1,5 @@
 /** The settings of Pacemaker and pcs that a fix must know, because it changes them. Older recordings have none of them. */
+import type { Floating } from '../../conf/floating-address.ts';
 
 /** An attribute that keeps Pacemaker from managing a resource, or from using a node. */
 export interface Switch {
@@ -33,6 +34,8 @@ export interface CibSettings {
   readonly limits?: Limits;
   readonly switches?: readonly Switch[];
   readonly exclusions?: Exclusions;
+  /** By the id of each resource with a floating address. It has one entry for each interface that its rules may choose. */
+  readonly floating?: Readonly<Record<string, readonly Floating[]>>;
   /** The address or host name of each remote node. */
   readonly remoteAddresses?: Readonly<Record<string, string>>;
 }

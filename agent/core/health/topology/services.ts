@@ -1,8 +1,9 @@
 /** Says what the HA manager runs on each node, which role the node has, and how it is fenced. Pure. */
 import type { Assessment } from '../cluster/assess.ts';
+import { isAgentCluster } from '../cluster/hosts.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/workloads.ts';
-import { describeGap, findCoverage, type Coverage } from '../checks/pacemaker-fencing.ts';
+import { describeGap, findCoverage, isUnconfigured, type Coverage } from '../checks/pacemaker-fencing.ts';
 import { readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 
@@ -44,7 +45,11 @@ const NOTHING: NodeServices = { role: null, mode: null, fencing: null, resources
 
 function describeCoverage(coverage: Coverage, node: string): NodeServices['fencing'] {
   if (coverage.kind === 'missing')
-    return { text: 'No fence device', detail: describeGap(coverage, node), isMissing: true };
+    return {
+      text: isUnconfigured(coverage) ? 'No fence device' : 'Fencing not working',
+      detail: describeGap(coverage, node),
+      isMissing: true,
+    };
   if (coverage.kind === 'disabled')
     return { text: 'Fencing disabled', detail: 'Fencing is disabled in the cluster properties.', isMissing: true };
   if (coverage.kind !== 'covered') return null;
@@ -55,6 +60,7 @@ function describeCoverage(coverage: Coverage, node: string): NodeServices['fenci
 
 function describePacemaker(assessment: Assessment, main: PacemakerStatus, placements: readonly Placement[]): Services {
   const cib = assessment.reporters.flatMap(({ isLive, observation }) => (isLive ? readLiveCib(observation) : []))[0];
+  const isOurs = isAgentCluster(assessment.facts);
   const describe = (status: PacemakerStatus, name: string, observation: Observation | null): NodeServices => {
     const { state } = status.nodes.find((node) => node.name === name) ?? {};
     const resources = placements.flatMap(({ id, nodes, promotedOn }): NodeResource | [] => {
@@ -68,7 +74,7 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
     return {
       role: null,
       mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,
-      fencing: describeCoverage(findCoverage({ cib, status, observationOf: () => observation }, name), name),
+      fencing: describeCoverage(findCoverage({ cib, status, isOurs, observationOf: () => observation }, name), name),
       resources,
       failures: (status.failedActions ?? []).filter((failure) => failure.node === name),
     };

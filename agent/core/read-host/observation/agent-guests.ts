@@ -1,7 +1,8 @@
 /** Finds the processes of our agent's guests. It needs neither /etc/pve nor the agent, so it also works on a broken node. Pure. */
+import { GUEST_SUPPORT_FILE } from '../../guests/reports/guest-support.ts';
 import type { Observation } from '../../health/observation/observation.ts';
 
-export const AGENT_GUEST_SIGNS = ['/run/libvirt/qemu', '/run/ringmaster/containers'];
+export const AGENT_GUEST_SIGNS = ['/run/libvirt/qemu', '/run/ringmaster/containers', GUEST_SUPPORT_FILE];
 
 /** A pid file outlives a killed QEMU, so the arguments of the process decide. Both nodes of a migration have a journal. */
 export const AGENT_GUESTS_SHELL = String.raw`set -- /run/libvirt/qemu/vm-*.pid

@@ -1,4 +1,5 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import { GUEST_SUPPORT_SHELL } from '../../guests/reports/guest-support.ts';
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
 import { HOLD_FILE } from '../../health/observation/hold.ts';
 import { hasAgent } from '../../health/observation/host-state.ts';
@@ -17,6 +18,7 @@ import { AGENT_TRACES } from './installation.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { PACEMAKER_QUESTIONS, type ScheduledQuestion } from './pacemaker-questions.ts';
 import { haFilesInterval, OUTCOME_QUESTIONS } from './outcomes.ts';
+import { RESOURCE_SUPPORT_SHELL, resourceSupportInterval } from './resource-support.ts';
 import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -166,6 +168,21 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     needs: 'pacemaker',
   },
   ...PACEMAKER_QUESTIONS,
+  {
+    name: 'resource-support',
+    command: RESOURCE_SUPPORT_SHELL,
+    after: ['files', 'services', 'software'],
+    everyS: resourceSupportInterval,
+    seconds: 15,
+    needs: 'pacemaker',
+  },
+  {
+    name: 'guest-support',
+    command: GUEST_SUPPORT_SHELL,
+    after: ['guests'],
+    everyS: (last) => (last.guestSupport?.state === 'known' ? 60 : 600),
+    needs: 'pacemaker',
+  },
   software('os', '. /etc/os-release 2>/dev/null; printf %s "${PRETTY_NAME:-$(uname -sr)}"'),
   software('corosync-version', 'corosync -v'),
   software('pve-version', 'pveversion'),

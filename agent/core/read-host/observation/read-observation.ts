@@ -33,6 +33,8 @@ import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
 import { readAgentGuests } from './agent-guests.ts';
 import { readFailureLog } from './failure-log.ts';
+import { readGuestSupport } from '../../guests/reports/guest-support.ts';
+import { readResourceSupport } from './resource-support.ts';
 import { readPcsdStates } from './pacemaker-questions.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
@@ -127,6 +129,8 @@ export function readObservation(
     cabling: read.fact('cabling', readCabling),
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),
+    resourceSupport: read.fact('resource-support', readResourceSupport),
+    guestSupport: read.fact('guest-support', readGuestSupport),
     pcsd: read.fact('pcsd', readPcsdStates),
     failureLog: read.fact('failure-log', readFailureLog),
     ...readOutcomes(read, previous === null),

@@ -1,7 +1,8 @@
 /** Reads the network of every node, for the dialog and for a plan. Changes nothing. */
+import { isPlainIpv4 } from '../../../../agent/core/conf/address.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listOldTexts } from '../../../../agent/core/changes/addresses/address-uses.ts';
-import { contains, isPlainIpv4 } from '../../../../agent/core/changes/addresses/cidr.ts';
+import { contains } from '../../../../agent/core/changes/addresses/cidr.ts';
 import { readNodeNetwork } from '../../../../agent/core/changes/addresses/node-network.ts';
 import { findLinks } from '../../../../agent/core/changes/addresses/plan-links.ts';
 import type { AddressChangeRequest, KnownNode } from '../../../../agent/core/changes/addresses/plan-moves.ts';

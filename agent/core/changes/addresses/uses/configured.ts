@@ -5,8 +5,8 @@ import { contains, subnetOf } from '../cidr.ts';
 import { listTransferNetworks } from '../outcomes.ts';
 import type { LinkPlan } from '../plan-links.ts';
 import type { KnownNode } from '../plan-moves.ts';
+import { canStart } from '../../../conf/floating-address.ts';
 import {
-  canStart,
   findMove,
   findReach,
   isLeftBehind,

@@ -1,6 +1,6 @@
 /** Judges the files that have an old address, its host name, or an address in a subnet that the nodes leave. Pure. */
-import { broadcastOf } from '../../../conf/address.ts';
-import { contains, formatCidr, isPlainIpv4, subnetOf } from '../cidr.ts';
+import { broadcastOf, isPlainIpv4 } from '../../../conf/address.ts';
+import { contains, formatCidr, subnetOf } from '../cidr.ts';
 import type { Mention } from '../node-network.ts';
 import type { KnownNode } from '../plan-moves.ts';
 import { findMove, findReach, isLeftBehind, isOldAddress, type MovingCluster } from '../reach.ts';

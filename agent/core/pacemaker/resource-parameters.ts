@@ -1,18 +1,11 @@
-/** Reads what a change of addresses needs to know of Pacemaker's resources and fence devices. Pure. */
+/** Reads the parameters of Pacemaker's resources and fence devices, and the floating addresses among them. Pure. */
 import type { Element } from '@xmldom/xmldom';
-import { pairsIn } from '../../pacemaker/configuration.ts';
-import { allIn, childrenOf, readXml, valueOf } from '../../pacemaker/xml.ts';
-import { isPlainIpv4 } from './cidr.ts';
+import { isPlainIpv4 } from '../conf/address.ts';
+import type { Floating } from '../conf/floating-address.ts';
+import { pairsIn } from './configuration.ts';
+import { allIn, childrenOf, readXml, valueOf } from './xml.ts';
 
 export type Parameter = readonly [name: string, value: string];
-
-/** The settings of a resource that adds an IPv4 address to an interface. */
-export interface Floating {
-  /** Rules may choose among several. */
-  readonly addresses: readonly string[];
-  readonly nic: string | null;
-  readonly prefix: number | null;
-}
 
 export interface Resource {
   readonly id: string;
@@ -23,6 +16,7 @@ export interface Resource {
   readonly isDisabled: boolean;
   /** Those of all its sets, whatever their rules say. */
   readonly parameters: readonly Parameter[];
+  /** It has only the IPv4 addresses. */
   readonly floating: Floating | null;
 }
 
@@ -94,16 +88,29 @@ function readBundle(bundle: Element): Resource[] {
 
 /** `text`: the CIB or its resources. Returns null if it is not XML. */
 export function readResources(text: string): Resource[] | null {
-  let root: Element;
   try {
-    root = readXml(text, 'the CIB');
+    return resourcesIn(readXml(text, 'the CIB'));
   } catch {
     return null;
   }
+}
+
+function resourcesIn(root: Element): Resource[] {
   const byId = new Map(allIn(root, '*').map((element) => [valueOf(element, 'id'), element]));
   byId.delete('');
   return [
     ...allIn(root, 'primitive').map((primitive) => readPrimitive(primitive, (id) => byId.get(id))),
     ...allIn(root, 'bundle').flatMap(readBundle),
   ];
+}
+
+/** By the id of each resource with a floating address of either family. Rules may give it another interface on each node. */
+export function readFloatingChoices(root: Element): Record<string, Floating[]> {
+  const entries = resourcesIn(root).flatMap(({ floating, id, parameters, type }) => {
+    if (floating === null || type === 'bundle') return [];
+    const addresses = parameters.flatMap(([name, value]) => (name === 'ip' && value ? value.split('/', 1) : []));
+    const nics = parameters.flatMap((pair) => readFloating([pair]).nic ?? []);
+    return [[id, (nics.length > 0 ? nics : [null]).map((nic) => ({ ...floating, addresses, nic }))] as const];
+  });
+  return Object.fromEntries(entries);
 }

@@ -1,0 +1,30 @@
+/** The facts that say whether a node has what the resources of Pacemaker need. Older recordings have none of them. */
+import type { ConnectedSubnet } from '../../conf/floating-address.ts';
+
+export interface InstalledAgent {
+  /** `broken`: systemd cannot load the unit file. */
+  readonly state: 'installed' | 'missing' | 'masked' | 'broken';
+  /** The full name of the systemd unit, or the path of the script. */
+  readonly name: string;
+  /** The init system starts it at boot, whatever Pacemaker decides. */
+  readonly startsAtBoot?: true;
+}
+
+export interface ResourceSupport {
+  /** By the agent of a resource, as in `systemd:nginx`. One that could not be checked has no entry. */
+  readonly agents: Readonly<Record<string, InstalledAgent>>;
+  /** Read only where the cluster has a floating address. */
+  readonly network?: { readonly interfaces: readonly string[]; readonly subnets: readonly ConnectedSubnet[] };
+}
+
+export const GUEST_NEEDS = ['configuration', 'package', 'storage', 'image', 'machine', 'bridge'] as const;
+
+/** The reason why a node of our agent cannot start a guest. */
+export interface GuestLack {
+  readonly kind: (typeof GUEST_NEEDS)[number];
+  /** A clause. */
+  readonly reason: string;
+}
+
+/** The result of a node's own check of each HA guest, by its ID: `vm:100`. `memory`: the bytes that a VM may use; 0 for a container. */
+export type GuestSupport = Readonly<Record<string, { readonly lack: GuestLack | null; readonly memory: number }>>;

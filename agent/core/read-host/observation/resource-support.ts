@@ -1,0 +1,105 @@
+/** Reads whether a node has the units, the agents and the networks of Pacemaker's resources. It changes nothing. Pure. */
+import type { ConnectedSubnet } from '../../conf/floating-address.ts';
+import type { InstalledAgent, ResourceSupport } from '../../health/observation/node-needs.ts';
+import { valueOf, type Observation } from '../../health/observation/observation.ts';
+import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
+import { quote } from '../../shell-word.ts';
+import { ifExists } from '../../tool-output/sections.ts';
+
+/** Pacemaker writes one element on each line. */
+// shellcheck skip: This is an awk program.
+const LIST_AGENTS = String.raw`function get(name) {
+  return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
+}
+function say(agent) { if (!seen[agent]++) print agent }
+/<(primitive|template) / && get("class") != "" {
+  say(get("class") ":" (get("class") == "ocf" ? get("provider") ":" : "") get("type"))
+}
+/<(docker|podman) / { say("ocf:heartbeat:" substr($1, 2)) }`;
+
+/** It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker. */
+export const RESOURCE_SUPPORT_SHELL = `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}
+script() {
+  state=missing
+  [ ! -f "$1" ] || [ ! -x "$1" ] || state=installed
+  echo "script $agent $1 $state $2"
+}
+has_addresses=
+for agent in $agents; do
+  type=\${agent##*:}
+  case $agent in
+    *:IPaddr | *:IPaddr2) has_addresses=yes ;;
+  esac
+  case $agent in
+    ocf:*) provider=\${agent#ocf:}; script "/usr/lib/ocf/resource.d/\${provider%%:*}/$type" ''; continue ;;
+    lsb:/*) script "$type" ''; continue ;;
+    lsb:* | service:*)
+      boot=
+      for link in /etc/rc[235].d/S??"$type"; do [ ! -L "$link" ] || boot=enabled; done
+      script "/etc/init.d/$type" "$boot" ;;
+  esac
+  case $agent in systemd:* | service:*) ;; *) continue ;; esac
+  case $type in *@ | *@.service) continue ;; *.service | *.socket | *.mount | *.timer | *.path) ;; *) type=$type.service ;; esac
+  echo "unit $agent $type"
+  set -- "$@" "$type"
+done
+if [ -n "$has_addresses" ] && links=$(ip -o link) && routes=$(ip -o -4 route list scope link); then
+  printf '%s\\n' "$links" | sed -n 's/^[0-9]*: \\([^:@]*\\).*/interface \\1/p' | grep -vE '^interface (veth|tap|vnet)[0-9]'
+  { printf '%s\\n' "$routes"; ip -o -6 route list proto kernel 2>/dev/null; } | sed 's/^/route /'
+fi
+echo units
+[ $# = 0 ] || systemctl show -p LoadState,UnitFileState -- "$@" 2>/dev/null
+exit 0`;
+
+/** systemd loads each unit for the answer, so the interval in seconds grows with their number. */
+export const resourceSupportInterval = ({ resourceSupport }: Observation): number =>
+  Math.min(300, 30 + Object.keys(valueOf(resourceSupport)?.agents ?? {}).length * 2);
+
+const UNIT_STATES: Readonly<Record<string, InstalledAgent['state']>> = {
+  loaded: 'installed',
+  'not-found': 'missing',
+  masked: 'masked',
+};
+
+function readUnit(name: string, block: string): InstalledAgent {
+  const [load = '', boot = ''] = ['LoadState', 'UnitFileState'].map(
+    (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1],
+  );
+  const state = UNIT_STATES[load] ?? 'broken';
+  return { state, name, ...(state === 'installed' && boot === 'enabled' && { startsAtBoot: true }) };
+}
+
+function readSubnet([destination = '', ...words]: readonly string[]): ConnectedSubnet | [] {
+  const [address = '', prefix = address.includes(':') ? '128' : '32'] = destination.split('/');
+  const device = words.includes('dev') ? words[words.indexOf('dev') + 1] : undefined;
+  return device === undefined || !/^[\da-f.:]+$/.test(address) ? [] : { address, prefix: Number(prefix), device };
+}
+
+/** Throws when the answer is incomplete. */
+export function readResourceSupport(text: string): ResourceSupport {
+  const [head = '', shown] = text.split(/^units$/m);
+  if (shown === undefined) throw new Error('the answer is incomplete');
+  const lines = head.split('\n').map((line) => line.trim().split(/\s+/));
+  const rowsOf = (word: string): string[][] => lines.flatMap(([first, ...rest]) => (first === word ? [rest] : []));
+  const agents = new Map<string, InstalledAgent>(
+    rowsOf('script').map(([agent = '', name = '', state, boot]) => [
+      agent,
+      state === 'installed' ? { state, name, ...(boot && { startsAtBoot: true }) } : { state: 'missing', name },
+    ]),
+  );
+  // systemctl answers in the order of its arguments, and ends at the first one that it rejects.
+  const blocks = shown.split(/\n\n+/).filter((block) => block.includes('LoadState='));
+  for (const [index, [agent = '', name = '']] of rowsOf('unit').entries()) {
+    const block = blocks[index];
+    const unit = block === undefined ? undefined : readUnit(name, block);
+    // The class "service" takes an init script or a unit.
+    const hasScript = agents.get(agent)?.state === 'installed';
+    if (unit !== undefined && !(hasScript && unit.state === 'missing')) agents.set(agent, unit);
+    else if (!hasScript) agents.delete(agent);
+  }
+  const interfaces = rowsOf('interface').flat();
+  return {
+    agents: Object.fromEntries(agents),
+    ...(interfaces.length > 0 && { network: { interfaces, subnets: rowsOf('route').flatMap(readSubnet) } }),
+  };
+}
