@@ -69,5 +69,7 @@ export const storageKindOf = (type: string): StorageKind | null => STORAGE_KINDS
 
 export function abilitiesOf(type: string): Abilities {
   const kind = storageKindOf(type);
-  return kind === null ? UNKNOWN : KINDS[kind];
+  if (kind !== null) return KINDS[kind];
+  // LINSTOR's plugin has this type, which Proxmox VE lists in SHARED_STORAGE although it has no such plugin itself.
+  return type === 'drbd' ? SHARED : UNKNOWN;
 }

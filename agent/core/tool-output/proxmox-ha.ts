@@ -137,6 +137,9 @@ function readLrms(files: string): ProxmoxHa['lrms'] {
   );
 }
 
+export const isMoving = (state: string | null): boolean =>
+  /^(migrate|relocate|request_start_balance)$/.test(state ?? '');
+
 export const runsLrm = (node: string): boolean => /^lrm running$/m.test(node);
 
 /** The answers to haNodeShell, HA_FILES_SHELL and HA_MANAGER_SHELL. Null for one that has not come. */

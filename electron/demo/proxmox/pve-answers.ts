@@ -6,6 +6,7 @@ import { listNodes } from './membership.ts';
 import { CLUSTER_NAME, SHARED_STORAGE, type Guest, type Server } from './servers.ts';
 
 const MB = 2 ** 20;
+const SERVER_MEMORY_MB = 128 * 1024;
 const toSeconds = (ms: number): number => Math.floor(ms / 1000);
 const typeOf = ({ sid }: Guest): string => (sid.startsWith('vm') ? 'qemu' : 'lxc');
 
@@ -123,6 +124,28 @@ function formatStore(files: ReadonlyMap<string, string>, { lastQuorateMs }: Serv
   return `counter ${toSeconds(lastQuorateMs) % 1e8}\n${sums.join('')}${texts.join('')}`;
 }
 
+function formatNodeStatus(cluster: SimulatedCluster, server: Server, storages: string): string {
+  const { name } = server;
+  const nowS = toSeconds(cluster.nowMs);
+  const usedMb = listGuests(cluster, server).reduce(
+    (sum, { isRunning, memoryMb, node }) => sum + (isRunning && node === name ? memoryMb : 0),
+    0,
+  );
+  return `node ${name}
+now ${nowS}
+changed ${nowS} .rrd
+changed ${toSeconds(server.bootMs ?? 0)} invocation:pvestatd.service
+pve-node-9.0/${name}:0::${nowS}:
+pve-storage-9.0/${name}/local:${nowS}:
+pve-storage-9.0/${name}/${SHARED_STORAGE}:${nowS}:
+${prefixLines('storage.cfg', storages)}interface vmbr0
+MemTotal: ${SERVER_MEMORY_MB * 1024}
+MemAvailable: ${(SERVER_MEMORY_MB - usedMb) * 1024}
+SwapTotal: 0
+processors: 32
+`;
+}
+
 /** By the name of the question. */
 export function answerForPve(cluster: SimulatedCluster, server: Server): Record<string, string | null> {
   const files = listFiles(cluster, server);
@@ -133,6 +156,7 @@ export function answerForPve(cluster: SimulatedCluster, server: Server): Record<
     return prefixLines(`nodes/${node.name}/lrm_status`, `"timestamp":${timestamp}\n"mode":"${modeOf(cluster, node)}\n`);
   });
   const peers = (cluster.partitionOf(server)?.members ?? []).filter((member) => member !== server);
+  const tied = [...files].filter(([path]) => path === 'storage.cfg' || path.startsWith('nodes/'));
   const hasTimer = server.trial?.end === null && 'disarmed' in server.trial.files;
   return {
     'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
@@ -145,6 +169,8 @@ export function answerForPve(cluster: SimulatedCluster, server: Server): Record<
     'ha-node': `watchdog ${server.isWatchdogArmed ? 'armed' : 'closed'}\nlrm running\n${hasTimer ? 'timer pending\n' : ''}`,
     'ha-files': lrms.join('') + resources,
     'ha-rules': resources,
+    'ha-ties': `node ${server.name}\n${tied.map(([path, text]) => prefixLines(path, text)).join('')}`,
+    'node-status': formatNodeStatus(cluster, server, files.get('storage.cfg') ?? ''),
     'ha-manager': files.get('ha/manager_status') ?? '',
     'peer-logins': peers.map(({ addresses, name }) => `${name} ${addresses[1]} 0\n`).join(''),
     tree: `${guests.length}\f${files.get('storage.cfg')}\f\f`,

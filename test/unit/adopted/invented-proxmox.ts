@@ -1,4 +1,6 @@
 /** Three nodes of Proxmox VE that answer the questions of a plan from a short description. All guests run on pve1. */
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStartNeeds } from '../../../agent/core/guests/start-needs.ts';
 import { makePlan } from '../../../agent/core/rolling/lead.ts';
 import { err, ok } from '../../../agent/core/result.ts';
 import type { InquiryReply, Question, SeenCluster } from '../../../agent/core/rolling/facts.ts';
@@ -43,6 +45,14 @@ const storagesWith = (freeGib = 500): string =>
   ['local dir', 'nas nfs', 'zfs zfspool', 'lvm lvmthin']
     .map((one) => `${one}  active  999999999  7  ${freeGib * 2 ** 20}  1.00%\n`)
     .join('');
+
+export const NO_NEEDS = readStartNeeds(readGuest(''), 'vm', []);
+export const ABLE_NODES = new Map(
+  ['pve1', 'pve2', 'pve3'].map((name) => [
+    name,
+    { hasWatchdog: true, bridges: [], allMemory: 2 ** 35, freeMemory: 2 ** 34 },
+  ]),
+);
 
 export class InventedProxmox {
   readonly look: facts.ProxmoxLook;

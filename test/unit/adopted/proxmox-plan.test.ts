@@ -8,7 +8,7 @@ import { guestFindings } from '../../../agent/core/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import { reasonIn } from '../../../electron/host/drivers/proxmox/guests.ts';
 import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
-import { InventedProxmox, type Invention } from './invented-proxmox.ts';
+import { ABLE_NODES, NO_NEEDS, InventedProxmox, type Invention } from './invented-proxmox.ts';
 
 const SHARED = 'scsi0: nas:100/vm-100-disk-0.raw\n';
 const ROOT = 'rootfs: nas:100/vm-100-disk-0.raw\n';
@@ -89,7 +89,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
     const pending = '\n[PENDING]\nnet0: name=eth0,bridge=vmbr9\n';
     assert.match(
       (await ofContainer(pending)) ?? '',
-      /pve2 has no bridge vmbr9.*would not start again on pve1.*\[skip-node\]$/,
+      /On pve2, the bridge vmbr9 is missing.*would not start again on pve1.*\[skip-node\]$/,
     );
     assert.equal(await ofMachine(pending), null);
   });
@@ -269,7 +269,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
     const cluster = new InventedProxmox(invention);
     const { nodes, state } = cluster.look;
     const [guest = assert.fail()] = state.guests;
-    const ties = { 'vm:100': { localStorages: ['zfs'], replicas: ['pve3'], hasDevices: false } };
+    const ties = { 'vm:100': { localStorages: ['zfs'], replicas: ['pve3'], hasDevices: false, needs: NO_NEEDS } };
     const scene = {
       ...state.ha,
       hasManager: true,
@@ -278,6 +278,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
       unconfigured: [],
       deadLrms: new Map([[deadLrm, 'stopped' as const]]),
       ties,
+      targets: ABLE_NODES,
     };
     const { effects } = predictRecovery(scene, { lost: [{ name: 'pve1', nodeId: 1 }], isQuorate: true });
     const limits = { 100: limitsOf(state, guest, nodes.get('pve1')?.files ?? new Map(), ['pve2', 'pve3'], effects) };

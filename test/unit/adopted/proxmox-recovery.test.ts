@@ -5,6 +5,7 @@ import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.
 import type { Ties } from '../../../agent/core/health/observation/ha-rules.ts';
 import { readHaRules, type RuledHa } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
 import type { Service } from '../../../electron/host/drivers/proxmox/ha-status.ts';
+import { ABLE_NODES, NO_NEEDS } from './invented-proxmox.ts';
 
 const services = ['pve1', 'pve2', 'pve3'].map((node, index): Service => ({
   sid: `vm:10${index}`,
@@ -39,7 +40,8 @@ function predict({ ha, isQuorate = true, lost = ['pve1'], rules = [], ties }: Sc
     bareNodes: [],
     unconfigured: [],
     crms: nodes.map(({ name }) => name),
-    ties: { 'vm:100': { localStorages: [], replicas: [], hasDevices: false, ...ties } },
+    ties: { 'vm:100': { localStorages: [], replicas: [], hasDevices: false, needs: NO_NEEDS, ...ties } },
+    targets: ABLE_NODES,
     ...ha,
   };
   const loss = { isQuorate, lost: lost.map((name, nodeId) => ({ name, nodeId })) };

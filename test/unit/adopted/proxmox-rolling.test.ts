@@ -59,8 +59,11 @@ test('a guest has the memory, the lock and the processor of its file', () => {
 
 test('a target needs the storages and the bridges of the guest', () => {
   const reasons = (conf: string) => ['pve2', 'pve3'].map(lookAt('migrate', conf).whyNot);
-  assert.deepEqual(reasons('scsi0: zfs:vm-100-disk-0\n'), [null, 'pve3 does not have the storage zfs.']);
-  assert.deepEqual(reasons('net0: virtio=BC:24:11:00:00:01,bridge=vmbr1\n'), [null, 'pve3 has no bridge vmbr1.']);
+  assert.deepEqual(reasons('scsi0: zfs:vm-100-disk-0\n'), [null, 'On pve3, the storage zfs is not active.']);
+  assert.deepEqual(reasons('net0: virtio=BC:24:11:00:00:01,bridge=vmbr1\n'), [
+    null,
+    'On pve3, the bridge vmbr1 is missing.',
+  ]);
   assert.equal(reasons('scsi1: /dev/disk/by-id/ata-1\n')[0], 'Its scsi1 is /dev/disk/by-id/ata-1 of pve1.');
   assert.deepEqual(reasons('scsi1: /dev/mapper/lun,shared=1\nide2: none,media=cdrom\n'), [null, null]);
 });
@@ -73,7 +76,7 @@ test('a replicated guest needs no choice, and goes to its replica only', () => {
   const { seen, whyNot } = lookAt('migrate', `${disk}\n`, job);
   assert.deepEqual(
     [seen.ownStorages, whyNot('pve2'), whyNot('pve3')],
-    [[], null, 'pve3 does not have the storage zfs.'],
+    [[], null, 'On pve3, the storage zfs is not active.'],
   );
   assert.equal(
     lookAt('migrate', `${disk}\n`, job.replace('pve2', 'pve3')).whyNot('pve2'),

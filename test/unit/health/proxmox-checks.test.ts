@@ -21,6 +21,8 @@ import {
   manager,
   addressOf,
   logins,
+  lines,
+  ties,
   type Scene,
   type Answers,
 } from './proxmox-scenes.ts';
@@ -57,7 +59,7 @@ test('a healthy cluster passes all six checks, and a recording without the new f
   assert.equal(answerOf(view, 'recovery', 'vm:100'), 'yes HA would recover it on db2 or db3.');
   const old = see(() =>
     Object.fromEntries(
-      ['process-groups', 'ha-rules', 'ha-ties', 'host-names', 'peer-logins'].map((name) => [name, null]),
+      ['process-groups', 'ha-rules', 'ha-ties', 'node-status', 'host-names', 'peer-logins'].map((name) => [name, null]),
     ),
   );
   assert.deepEqual(
@@ -122,6 +124,9 @@ describe('the shared configuration', () => {
       view.members.map(({ resetsAtMs }) => resetsAtMs),
       [undefined, 65_000, undefined],
     );
+    const exiting = on('db2', { ...stopped, running: 'corosync\npmxcfs\nwatchdog-mux' });
+    const before = read(() => ({ running: 'corosync\npmxcfs\nwatchdog-mux' }));
+    assert.equal(assess(read(exiting, before, 42_000), [], 42_000).members[1]?.resetsAtMs, 102_000);
     assert.equal(see(on('db2', { ...stopped, 'ha-node': 'watchdog closed\nlrm running' })).health.reset, null);
     assert.equal(
       see(on('db2', { ...stopped, units: unit('pve-cluster', 'activating', 'enabled') })).health.reset,
@@ -214,14 +219,11 @@ describe('an HA guest', () => {
     assert.match(after('recovery', PINNED), /db1 is fenced, and the HA rules allow none of the online nodes/);
   });
 
-  const lines = (file: string, text: string): string => text.replace(/^/gm, `${file}:`).concat('\n');
   const PINNED = lines('ha/rules.cfg', 'node-affinity: near\n\tnodes db1\n\tresources vm:100\n\tstrict 1');
   const GROUP =
     lines('ha/resources.cfg', 'vm: 100\n\tgroup fast') +
     lines('ha/groups.cfg', 'group: fast\n\tnodes db1:2,db3:1\n\trestricted 1');
-  const DISK =
-    lines('nodes/db1/qemu-server/100.conf', 'scsi0: tank:vm-100-disk-0,size=8G') +
-    lines('storage.cfg', 'zfspool: tank');
+  const DISK = ties('db1', 'scsi0: tank:vm-100-disk-0,size=8G');
 
   test('has the same forecast in the status and in What if', () => {
     const stopped = { 'ha-node': 'watchdog closed' };

@@ -5,7 +5,7 @@ import { withEffects, type Finding } from '../../../agent/core/health/finding.ts
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { NAMES, partition } from '../adopted/recorded-cluster.ts';
 import { STATS } from './checked-cluster.ts';
-import { addressOf, assess, haFiles, manager, read, see, type Answers } from './proxmox-scenes.ts';
+import { addressOf, assess, haFiles, manager, read, see, ties, type Answers } from './proxmox-scenes.ts';
 
 const find = ({ findings, health }: ClusterState, fault: string): Finding =>
   [...findings, ...health.checks.flatMap(({ results }) => results.flatMap(({ finding }) => finding ?? []))]
@@ -24,6 +24,7 @@ const cutLinks = (name: string): string =>
 
 test('each guest of an offline node has its fate, also where the lead only counts them', () => {
   const sids = [100, 101, 102, 103, 104, 105, 106].map((id) => `vm:${id}`);
+  const confs = sids.map((sid) => `nodes/db1/qemu-server/${sid.slice('vm:'.length)}.conf:\n`).join('');
   const seeIn = (state: string): ClusterState => {
     const services = Object.fromEntries(sids.map((sid) => [sid, { node: 'db1', state }]));
     const status = JSON.stringify({ ...JSON.parse(manager({})), master_node: 'db2', service_status: services });
@@ -34,7 +35,13 @@ test('each guest of an offline node has its fate, also where the lead only count
         .map((sid) => `ha/resources.cfg:${sid.replace(':', ': ')}\n`)
         .join('');
     return assess(
-      read((name) => ({ ...splitOffDb1(name), guests: '', 'ha-files': files, 'ha-manager': status })),
+      read((name) => ({
+        ...splitOffDb1(name),
+        guests: '',
+        'ha-files': files,
+        'ha-manager': status,
+        'ha-ties': ties(name) + confs,
+      })),
       ['db1'],
     );
   };

@@ -44,6 +44,41 @@ export const logins = (from: string, errorOf: (to: string) => string = () => '')
     .map((to) => `${to} ${addressOf(to)} ${errorOf(to) === '' ? 0 : 255} ${errorOf(to)}\n`)
     .join('');
 
+export const lines = (file: string, text: string): string => text.replace(/^/gm, `${file}:`).concat('\n');
+
+export const STORAGES = 'dir: local\n\tpath /var/lib/vz\n\nzfspool: tank\n\ndir: nas\n\tpath /mnt/nas/pve\n\tshared 1';
+
+/** The answer to "ha-ties" for the guest vm:100 with these lines. */
+export const ties = (name: string, conf = '', storages = STORAGES): string =>
+  `node ${name}\n${lines('nodes/db1/qemu-server/100.conf', conf)}${lines('storage.cfg', storages)}`;
+
+interface Status {
+  /** The age of pvestatd's last report of the node and of each storage. Null without one. */
+  readonly ages?: Readonly<Record<string, number | null>>;
+  readonly runsForS?: number;
+  readonly freeGib?: number;
+  readonly more?: string;
+}
+
+export function nodeStatus(name: string, { ages = {}, freeGib = 24, more = '', runsForS = 9000 }: Status = {}): string {
+  const reports = ['node', 'local', 'tank', 'nas'].flatMap((id) => {
+    const timeS = NOW_S - (ages[id] ?? ages['node'] ?? 5);
+    if (ages[id] === null) return [];
+    return id === 'node' ? `pve-node-9.0/${name}:9000::${timeS}:0.1:8` : `pve-storage-9.0/${name}/${id}:${timeS}:9:1`;
+  });
+  return `node ${name}
+now ${NOW_S}
+changed ${NOW_S} .rrd
+changed ${NOW_S - runsForS} /run/systemd/units/invocation:pvestatd.service
+${reports.join('\n')}
+${lines('storage.cfg', STORAGES)}interface vmbr0
+MemTotal: ${32 * 2 ** 20}
+MemAvailable: ${freeGib * 2 ** 20}
+SwapTotal: 0
+processors: 8
+${more}`;
+}
+
 const healthy: Scene = (name) => ({
   ...proxmox({ guests: name === 'db1' ? 'vm:100' : '' }),
   packages: 'corosync 3.1.9-pve2 install ok installed\npve-cluster 9.1.6 install ok installed\n',
@@ -55,7 +90,8 @@ const healthy: Scene = (name) => ({
   'ha-files': haFiles(),
   'ha-manager': manager({ state: 'started', running: 1 }),
   'ha-rules': 'ha/resources.cfg:vm: 100\n',
-  'ha-ties': '',
+  'ha-ties': ties(name),
+  'node-status': nodeStatus(name),
   'host-names': `/etc/hostname ${name}\n${name} ${addressOf(name)}\n`,
   'peer-logins': logins(name),
   'unit-log': '',

@@ -1,17 +1,20 @@
 /** Answers for each HA guest of Proxmox VE why it is not running, and where it would go if its node failed. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
+import { isMoving } from '../../tool-output/proxmox-ha.ts';
 import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
 import { predictService, type Obstacle } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
+import type { Hindrance } from '../cluster/ha-targets.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { partWithout } from '../cluster/node-loss.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
-import { retryGuests, restoreConfiguration, allowRecovery } from '../faults/proxmox-ha-fixes.ts';
+import { retryGuests, restoreConfiguration } from '../faults/proxmox-ha-fixes.ts';
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
+import { allowRecovery, type GroupRemedy } from '../faults/proxmox-recovery-fixes.ts';
 import { withFate, type CheckId, type Fate, type Finding, type Remedy } from '../finding.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { answerFor, type Answer, type Probe } from './answers.ts';
@@ -26,7 +29,7 @@ interface Failure {
   /** The cause as a sentence that stands alone. It gets the names of the guests, and those of their nodes. */
   readonly cause?: (guests: string, nodes: readonly string[]) => string;
   /** A guest in the error state has steps instead. */
-  readonly remedy?: Remedy | string;
+  readonly remedy?: GroupRemedy | Remedy | string;
   /** The task that has put the guest into the error state. */
   readonly task?: FailedTask & { readonly node: string };
   /** Those whose faults may be the cause. */
@@ -37,7 +40,6 @@ type Outcome = { readonly answer: Exclude<Answer, 'no'>; readonly reason: string
 
 /** A start includes the recovery of its disks, but none takes this long. */
 const START_MS = 300_000;
-const MOVING = ['migrate', 'relocate', 'request_start_balance'];
 
 const bringBack = (text: string): Remedy => ({ text, needsAbsentNodes: true });
 
@@ -77,8 +79,11 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
       cause: (guests) => `${node} is offline, and HA cannot recover ${guests} on another node.`,
       remedy: bringBack(`Start ${node}.`),
     });
-  const target = fate === 'moves' ? ` on ${to.join(' or ')}` : '';
-  const remedy = `HA recovers it${target} about two minutes after the failure, or after quorum has returned. No action is needed.`;
+  const when = 'about two minutes after the failure, or after quorum has returned';
+  const remedy =
+    fate === 'moves'
+      ? `HA recovers it on ${to.join(' or ')} ${when}. No action is needed.`
+      : `HA tries to recover it ${when}. Check that it starts. ${reason}`;
   if (service.state === 'recovery')
     return down({
       reason: `Its node ${node} is fenced, and HA is recovering it.`,
@@ -172,7 +177,14 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
       remedy: `End the maintenance mode of ${node}.`,
       nodes,
     });
-  if (MOVING.includes(state ?? '')) return { answer: 'unknown', reason: `HA is migrating it from ${node}.` };
+  if (ha.failingMigrations[sid] !== undefined)
+    return down({
+      reason: `HA has stopped it for a migration from ${node}, which keeps failing.`,
+      cause: (guests) => `The migration of ${guests} keeps failing.`,
+      remedy: 'Correct the cause of the failed migration.',
+      nodes,
+    });
+  if (isMoving(state)) return { answer: 'unknown', reason: `HA is migrating it from ${node}.` };
   if (isConfirmed)
     return down({
       reason: `Its process on ${node} has ended.`,
@@ -199,6 +211,9 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
 /** These lie in the cluster, and not in the guest or its way to a node. */
 const COMMON_OBSTACLES: readonly Obstacle[] = ['crm', 'group', 'rule'];
 
+/** A fault of the node has a finding of its own, which then explains that of the guest. */
+const NODE_FAULTS: readonly Hindrance['kind'][] = ['directory', 'inactive', 'lrm', 'watchdog'];
+
 /** Null where another result says why HA would not recover the guest. */
 function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   const { cluster, nodes } = facts;
@@ -217,23 +232,17 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Out
         : bringBack('Bring the other nodes online, or add a node or a QDevice.');
     return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }
-  const {
-    blockedBy = [],
-    fate,
-    isAtRisk = false,
-    obstacle,
-    reason = '',
-    to,
-  } = predictService(ha, service, [node.name]);
+  const recovery = predictService(ha, service, [node.name]);
+  const { fate, hindered = [], isAtRisk = false, obstacle, reason = '', to } = recovery;
   if (fate === 'moves') return { answer: 'yes', reason: `HA would recover it on ${to.join(' or ')}. ${reason}`.trim() };
   if (fate === 'unknown' && !isAtRisk) return { answer: 'unknown', reason };
   return {
     fault: NO_RECOVERY,
     fate: 'unprotected',
     reason,
-    isCommon: obstacle === undefined || COMMON_OBSTACLES.includes(obstacle),
-    remedy: allowRecovery(facts, ha, service.sid, obstacle),
-    nodes: blockedBy,
+    isCommon: obstacle === undefined ? hindered.length === 0 : COMMON_OBSTACLES.includes(obstacle),
+    remedy: allowRecovery(facts, ha, service.sid, recovery),
+    nodes: hindered.flatMap(({ hindrance, nodes: own }) => (NODE_FAULTS.includes(hindrance.kind) ? own : [])),
   };
 }
 
@@ -297,7 +306,9 @@ function reportFailure(
     remedy:
       typeof remedy === 'string'
         ? { text: remedy, command: 'ha-manager status' }
-        : (remedy ?? retryGuests(facts, ha, services, task?.text)),
+        : typeof remedy === 'function'
+          ? remedy(services)
+          : (remedy ?? retryGuests(facts, ha, services, task?.text)),
   });
 }
 

@@ -3,12 +3,21 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
 import { describeHa, type HaScene } from '../cluster/ha-scene.ts';
+import { describeHindered, isLack, listHindered } from '../cluster/ha-targets.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault } from '../faults/fault.ts';
 import { endMaintenance, startHaServices, restartLrm, armHa, startManager } from '../faults/proxmox-ha-fixes.ts';
-import { FROZEN_OFFLINE, HA_DISARMED, HA_FROZEN, LRM_DEAD, NO_HA_MANAGER } from '../faults/proxmox-ha.ts';
+import {
+  FROZEN_OFFLINE,
+  HA_DISARMED,
+  HA_FROZEN,
+  LRM_DEAD,
+  MIGRATION_FAILING,
+  NO_HA_MANAGER,
+} from '../faults/proxmox-ha.ts';
+import { adviseOnHindered } from '../faults/proxmox-recovery-fixes.ts';
 import { withFate, type Finding, type WorkloadFate } from '../finding.ts';
 import { frozenOn } from '../../tool-output/proxmox-ha.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -105,6 +114,43 @@ const findDeadLrms = (facts: Facts, { deadLrms, source }: HaScene, named: readon
     });
   });
 
+function findFailingMigrations(ha: HaScene): Finding[] {
+  const failing = ha.services.flatMap(({ node, sid }) => {
+    const migration = ha.failingMigrations[sid];
+    if (migration === undefined || node === null) return [];
+    // A migration needs neither the HA services of its target nor a replica there.
+    const hindered = listHindered(ha, sid, [migration.target]).filter(({ hindrance }) => isLack(hindrance));
+    return { ...migration, hindered, node, sid };
+  });
+  const groups = Map.groupBy(failing, ({ hindered, node, target }) =>
+    [node, target, describeHindered(hindered)].join(),
+  );
+  return [...groups.values()].flatMap((same) => {
+    if (same[0] === undefined) return [];
+    const { hindered, node, target } = same[0];
+    const sids = same.map(({ sid }) => sid);
+    const correct =
+      hindered.length > 0
+        ? adviseOnHindered(hindered)
+        : `Find the cause in the task log or in the log of pve-ha-lrm on ${node}, and correct it.`;
+    const cancel =
+      ha.manager.maintained?.includes(node) === true
+        ? `run "ha-manager crm-command node-maintenance disable ${node}"`
+        : `change the HA rule or group that prefers ${target}`;
+    return reportFault(MIGRATION_FAILING, {
+      message: `HA keeps failing to migrate ${listed(sids)} from ${node} to ${describeHindered(hindered) || target}.`,
+      summary: `The migration of ${listed(sids)} keeps failing`,
+      nodes: [node],
+      subjects: sids,
+      evidence: same.map(({ text }) => ({ node: ha.manager.master ?? node, text: `pve-ha-crm: ${text}` })),
+      remedy: {
+        text: `${correct} HA then completes the migration by itself. To end the attempts instead, ${cancel}.`,
+        command: 'journalctl -b -u pve-ha-lrm -n 20',
+      },
+    });
+  });
+}
+
 const reportDisarmed = (facts: Facts, ha: HaScene): Finding =>
   reportFault(HA_DISARMED, {
     message: 'HA is disarmed: it does not fence nodes or recover guests.',
@@ -149,6 +195,7 @@ export const probeProxmoxHa: Probe = (facts) => {
     ...frozen,
     ...(ha.hasManager ? [] : [reportNoManager(facts, ha)]),
     ...findDeadLrms(facts, ha, named),
+    ...findFailingMigrations(ha),
     ...guests,
   ];
 };

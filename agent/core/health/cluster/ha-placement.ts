@@ -19,18 +19,30 @@ export interface HaPlacement {
   readonly rules: readonly AffinityRule[];
 }
 
+const indexes = new WeakMap<readonly AffinityRule[], ReadonlyMap<string, readonly AffinityRule[]>>();
+
+/** The rules in use that name the service. One rule may name thousands. */
+function listNaming({ rules }: HaPlacement, sid: string): readonly AffinityRule[] {
+  if (!indexes.has(rules)) {
+    const pairs = rules.flatMap((rule) => (rule.unused === null ? rule.sids.map((one) => ({ one, rule })) : []));
+    const bySid = [...Map.groupBy(pairs, ({ one }) => one)];
+    indexes.set(rules, new Map(bySid.map(([one, own]) => [one, own.map(({ rule }) => rule)])));
+  }
+  return indexes.get(rules)?.get(sid) ?? [];
+}
+
 /** The service and all that must run on one node with it. The manager merges connected rules, and moves them as one. */
-export function withPartners({ rules }: HaPlacement, sid: string): ReadonlySet<string> {
+export function withPartners(ha: HaPlacement, sid: string): ReadonlySet<string> {
   const found = new Set([sid]);
   for (const one of found)
-    for (const { kind, sids, unused } of rules)
-      if (kind === 'together' && unused === null && sids.includes(one)) for (const other of sids) found.add(other);
+    for (const { kind, sids } of listNaming(ha, one))
+      if (kind === 'together') for (const other of sids) found.add(other);
   return found;
 }
 
 export function rulesOf(ha: HaPlacement, sid: string): AffinityRule[] {
-  const partners = withPartners(ha, sid);
-  return ha.rules.filter(({ sids, unused }) => unused === null && sids.some((one) => partners.has(one)));
+  const own = new Set([...withPartners(ha, sid)].flatMap((one) => listNaming(ha, one)));
+  return ha.rules.filter((rule) => own.has(rule));
 }
 
 const listRuleNodes = ({ nodes }: AffinityRule): string[] => nodes.map(({ name }) => name);
@@ -69,12 +81,18 @@ export function whyBarred(ha: HaPlacement, { sid }: PlacedService, target: strin
  */
 export function mayChoose(ha: HaPlacement, service: PlacedService): string[] {
   const online = ha.nodes.flatMap(({ name, state }) => (state === 'online' ? name : []));
-  const ranked = rulesOf(ha, service.sid).flatMap(({ nodes }) => nodes.filter(({ name }) => online.includes(name)));
+  const rules = rulesOf(ha, service.sid);
+  if (rules.length === 0) return online;
+  const ranked = rules.flatMap(({ nodes }) => nodes.filter(({ name }) => online.includes(name)));
   const highest = Math.max(...ranked.map(({ priority }) => priority));
   const best = ranked.flatMap(({ name, priority }) => (priority === highest ? name : []));
   // A rival that is stopped holds no node: get_used_service_nodes in src/PVE/HA/Usage.pm.
-  const services = ha.services.filter(({ state }) => state !== 'stopped' && state !== 'request_start');
-  const isFree = (node: string): boolean => whyBarred({ ...ha, services }, service, node) === null;
+  const apart = new Set(rules.flatMap(({ kind, sids }) => (kind === 'apart' ? sids : [])));
+  const services = (apart.size === 0 ? [] : ha.services).filter(
+    ({ sid, state }) => apart.has(sid) && state !== 'stopped' && state !== 'request_start',
+  );
+  const placed = { nodes: ha.nodes, rules: ha.rules, services };
+  const isFree = (node: string): boolean => whyBarred(placed, service, node) === null;
   return online.filter((node) => (ranked.length === 0 || best.includes(node)) && isFree(node));
 }
 

@@ -3,16 +3,25 @@ import { listed } from '../../conf/named-node.ts';
 import type { Effect, FailureForecast, NodeLoss } from '../failure-forecast.ts';
 import { mayChoose, rulesOf, withPartners, type PlacedService } from './ha-placement.ts';
 import type { HaScene } from './ha-scene.ts';
+import {
+  describeHindered,
+  findDoubt,
+  findShortage,
+  listHindered,
+  type Demand,
+  type Hindered,
+  type Shortage,
+} from './ha-targets.ts';
 
-type Scene = Omit<HaScene, 'isTakingOver' | 'manager' | 'source'>;
+type Scene = Omit<HaScene, 'failingMigrations' | 'isTakingOver' | 'manager' | 'source'>;
 
-export type Obstacle = 'configuration' | 'crm' | 'directory' | 'group' | 'lrm' | 'replica' | 'rule' | 'storage';
+export type Obstacle = 'configuration' | 'crm' | 'group' | 'rule' | 'storage' | Shortage['kind'];
 
-interface Recovery extends Omit<Effect, 'name'> {
+export interface Recovery extends Omit<Effect, 'name'> {
   /** HA may make a choice that leaves the guest down. */
   readonly isAtRisk?: true;
-  /** The nodes whose faults are in the way. */
-  readonly blockedBy?: readonly string[];
+  /** The nodes that HA may choose, and on which the guest does not start. */
+  readonly hindered?: readonly Hindered[];
   readonly obstacle?: Obstacle;
 }
 
@@ -25,26 +34,19 @@ const stops = (reason: string, obstacle?: Obstacle): Recovery => ({
 const unknown = (reason: string): Recovery => ({ fate: 'unknown', to: [], reason });
 
 function predictOnNodes(ha: Scene, sid: string, to: readonly string[]): Recovery {
-  const { hasDevices = false, localStorages = [], replicas = [] } = ha.ties?.[sid] ?? {};
+  const { localStorages = [], replicas = [] } = ha.ties?.[sid] ?? {};
   if (replicas.length === 0 && localStorages.length > 0)
     return stops(`It has disks on local storage: ${localStorages.join(', ')}.`, 'storage');
-  const bare = to.filter((node) => ha.bareNodes.includes(node));
-  const blockedBy = bare.length > 0 ? bare : to.filter((node) => ha.deadLrms.has(node));
-  if (blockedBy.length > 0) {
-    const obstacle = bare.length > 0 ? 'directory' : 'lrm';
-    const fault = bare.length > 0 ? 'the directory in /etc/pve is missing' : 'pve-ha-lrm is not responding';
-    const where = `${listed(blockedBy)}, where ${fault}, so it would not start.`;
-    return blockedBy.length === to.length
-      ? { ...stops(`HA would assign it to ${where}`, obstacle), blockedBy }
-      : { ...unknown(`HA may assign it to ${where}`), blockedBy, obstacle, isAtRisk: true };
+  const hindered = listHindered(ha, sid, to);
+  if (hindered.length > 0) {
+    const where = `${describeHindered(hindered)}, so it would not start`;
+    // After a failed start HA tries one more of these nodes, which may or may not be a good one.
+    return hindered.flatMap(({ nodes }) => nodes).length === to.length
+      ? { ...stops(`HA would assign it to ${where}.`), hindered }
+      : { ...unknown(`HA may assign it to ${where} there.`), hindered, isAtRisk: true };
   }
-  if (replicas.length > 0 && to.some((node) => !replicas.includes(node)))
-    return {
-      ...unknown('HA may choose a node that has no replica of its disks.'),
-      obstacle: 'replica',
-      isAtRisk: true,
-    };
-  if (hasDevices) return unknown('It uses a device of its node, which the next node may lack.');
+  const doubt = findDoubt(ha, sid, to);
+  if (doubt !== null) return unknown(doubt);
   return {
     fate: 'moves',
     to,
@@ -52,9 +54,13 @@ function predictOnNodes(ha: Scene, sid: string, to: readonly string[]): Recovery
   };
 }
 
-/** `lost`: the names of the nodes that fail. The others keep quorum. */
-export function predictService(scene: Scene, service: PlacedService, lost: readonly string[]): Recovery {
-  const ha = { ...scene, nodes: scene.nodes.filter(({ name }) => !lost.includes(name)) };
+/** Does not allow for the memory and the devices that the other guests take. `ha`: without the lost nodes. */
+function predictAlone(
+  ha: Scene,
+  service: PlacedService,
+  lost: readonly string[],
+  displaced: readonly PlacedService[],
+): Recovery {
   if (ha.isDisarmed) return stops('HA is disarmed.');
   if (service.state === 'error') return stops('It is in the error state, so HA does not recover it.');
   if (service.state === 'freeze') return stops('It is frozen, so HA does not recover it.');
@@ -75,14 +81,49 @@ export function predictService(scene: Scene, service: PlacedService, lost: reado
     );
   }
   const partners = withPartners(ha, service.sid);
-  const rivals = listDisplaced(ha, lost).filter(
-    ({ sid }) => !partners.has(sid) && rules.some(({ kind, sids }) => kind === 'apart' && sids.includes(sid)),
-  );
+  const apart = new Set(rules.flatMap(({ kind, sids }) => (kind === 'apart' ? sids : [])));
+  const rivals = displaced.filter(({ sid }) => !partners.has(sid) && apart.has(sid));
   if (rivals.length >= to.length)
     return unknown(
       `It must stay apart from ${rivals.map(({ sid }) => sid).join(', ')}, and the nodes may not suffice for all.`,
     );
   return predictOnNodes(ha, service.sid, to);
+}
+
+interface Loss {
+  readonly predict: (service: PlacedService) => Recovery;
+  readonly demands: readonly Demand[];
+}
+
+function describeLoss(scene: Scene, lost: readonly string[]): Loss {
+  const ha = { ...scene, nodes: scene.nodes.filter(({ name }) => !lost.includes(name)) };
+  const displaced = listDisplaced(ha, lost);
+  const known = new Map(displaced.map((service) => [service, predictAlone(ha, service, lost, displaced)]));
+  const moving = [...known].flatMap(([{ sid }, { fate, to }]) => {
+    const needs = ha.ties?.[sid]?.needs;
+    return fate === 'moves' && needs !== undefined ? { needs, to } : [];
+  });
+  return {
+    predict: (service) => known.get(service) ?? predictAlone(ha, service, lost, displaced),
+    demands: [...Map.groupBy(moving, ({ to }) => to.join()).values()].map((same) => ({
+      nodes: same[0]?.to ?? [],
+      memory: same.reduce((sum, { needs }) => sum + needs.memory.least, 0),
+      mappings: same.flatMap(({ needs }) => needs.mappings),
+    })),
+  };
+}
+
+/** Callers ask for thousands of guests, and those of one node share a loss. */
+const losses = new WeakMap<Scene, Map<string, Loss>>();
+
+/** `lost`: the names of the nodes that fail. The others keep quorum. */
+export function predictService(scene: Scene, service: PlacedService, lost: readonly string[]): Recovery {
+  const ofScene = losses.get(scene) ?? new Map<string, Loss>();
+  const loss = ofScene.get(lost.join()) ?? describeLoss(scene, lost);
+  losses.set(scene, ofScene.set(lost.join(), loss));
+  const alone = loss.predict(service);
+  const shortage = alone.fate === 'moves' ? findShortage(scene, service.sid, alone.to, loss.demands) : null;
+  return shortage === null ? alone : { ...unknown(shortage.reason), obstacle: shortage.kind, isAtRisk: true };
 }
 
 const listDisplaced = ({ services }: Scene, lost: readonly string[]): PlacedService[] =>

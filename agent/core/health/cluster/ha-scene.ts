@@ -1,9 +1,11 @@
 /** Puts together what the nodes of Proxmox VE have told about HA. The checks and What if read this one description. Pure. */
+import type { NodeMeans } from '../../guests/start-needs.ts';
 import type { Ties } from '../observation/ha-rules.ts';
-import { hasSystemd } from '../observation/host-state.ts';
+import { hasSystemd, runsDaemon } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasSettled } from '../observation/settled.ts';
-import type { HaManager } from '../../tool-output/proxmox-ha.ts';
+import { isMoving, type HaManager } from '../../tool-output/proxmox-ha.ts';
+import type { FailingMigration } from '../../tool-output/proxmox-migrations.ts';
 import type { HaPlacement } from './ha-placement.ts';
 import { findLrmReports, haOf, isCrmStopped, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
 import {
@@ -27,6 +29,13 @@ interface SceneNode {
   readonly observation: Observation | null;
 }
 
+export interface HaTarget extends NodeMeans {
+  /** watchdog-mux is running. Without it the LRM starts no guest. */
+  readonly hasWatchdog?: boolean;
+  /** In bytes. */
+  readonly freeMemory?: number;
+}
+
 export interface HaScene extends HaPlacement {
   /** The quorate node whose files this rests on. */
   readonly source: { readonly name: string; readonly observation: Observation };
@@ -45,6 +54,10 @@ export interface HaScene extends HaPlacement {
   readonly crms: readonly string[];
   /** Null when the rules or the files of the guests are unknown. */
   readonly ties: Readonly<Record<string, Ties>> | null;
+  /** What each node that answers has for guests, by its name. */
+  readonly targets: ReadonlyMap<string, HaTarget>;
+  /** By the ID of a guest that HA is still trying to migrate. */
+  readonly failingMigrations: Readonly<Record<string, FailingMigration>>;
 }
 
 /** An idle CRM takes a few rounds to become the manager after the first guest was added. */
@@ -67,6 +80,29 @@ function rateLrm({ name, observation: own }: SceneNode, source: Observation, rep
   const hasGuests = valueOf(source.proxmoxHa)?.manager?.services.some(({ node }) => node === name) === true;
   const isTelling = (hasGuests || source.pmxcfsView?.state === 'known') && isSteady(source, SILENT_S);
   return isTelling && reportS && ageOf(source, reportS) > LONG_SILENT_S ? 'silent' : null;
+}
+
+function describeTarget(host: Observation): HaTarget {
+  const status = valueOf(host.nodeStatus);
+  const { files = {}, mappings = {} } = valueOf(host.guestMeans) ?? {};
+  // A node that has just booted may have yet to mount its storages and to start its services.
+  const isFinal = (has: boolean | null | undefined): has is boolean =>
+    has === true || (has === false && !isBooting(host));
+  const hasWatchdog = runsDaemon(host, 'watchdog-mux');
+  return {
+    mappings,
+    files: isBooting(host) ? Object.fromEntries(Object.entries(files).filter(([, exists]) => exists)) : files,
+    ...(isFinal(hasWatchdog) && { hasWatchdog }),
+    ...(status !== null && {
+      storages: Object.fromEntries(
+        status.storages.flatMap(({ id, isActive }) => (isFinal(isActive) ? [[id, isActive]] : [])),
+      ),
+      bridges: status.bridges,
+      allMemory: status.memory.all,
+      freeMemory: status.memory.available,
+      processors: status.processors,
+    }),
+  };
 }
 
 function isManagerSilent({ master, timestamp = 0 }: HaManager, members: readonly SceneNode[], source: Observation) {
@@ -93,11 +129,13 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
     );
   const { manager, requested } = (source && haOf(source)) ?? {};
   if (source === undefined || !manager || !requested) return null;
+  const managed = new Map(manager.services.map((service) => [service.sid, service]));
   const members = nodes.filter(({ isMember }) => isMember);
   const reports = findLrmReports(live);
   const rules = valueOf(source.observation.haRules);
   const view = valueOf(source.observation.pmxcfsView);
   const crms = members.flatMap(({ name, observation }) => (isCrmStopped(observation) ? [] : name));
+  const logged = valueOf(live.find(({ name }) => name === manager.master)?.observation.failingMigrations) ?? {};
   const stateOf = ({ isMember, name, nodeId }: SceneNode): string => {
     // The manager takes the list of online nodes from pmxcfs.
     if (!isMember || view?.nodes.find((node) => node.nodeId === nodeId)?.isOnline === false) return 'offline';
@@ -116,7 +154,7 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
     unconfigured: listUnconfigured(source.observation, Object.keys(requested)),
     nodes: nodes.map((node) => ({ name: node.name, state: stateOf(node) })),
     services: Object.entries(requested).map(([sid, wanted]) => {
-      const { node = null, state = null } = manager.services.find((service) => service.sid === sid) ?? {};
+      const { node = null, state = null } = managed.get(sid) ?? {};
       return { sid, node: node || null, state, wanted, isIgnored: wanted === 'ignored', failback: true };
     }),
     rules: rules?.rules ?? [],
@@ -128,5 +166,12 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
     ),
     crms,
     ties: rules === null ? null : valueOf(source.observation.haTies),
+    failingMigrations: Object.fromEntries(
+      Object.entries(logged).filter(([sid, { target }]) => {
+        const { node, state = null } = managed.get(sid) ?? {};
+        return isMoving(state) && node !== target && members.some(({ name }) => name === node);
+      }),
+    ),
+    targets: new Map(live.map(({ name, observation }) => [name, describeTarget(observation)])),
   };
 }

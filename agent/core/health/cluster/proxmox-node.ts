@@ -96,9 +96,9 @@ export function findWatchdogStall(host: Observation): Stall | null {
   if (ha?.isWatchdogArmed !== true) return null;
   if (pmxcfs.state === 'absent') {
     const isRestarting = valueOf(units)?.['pve-cluster']?.state.endsWith('ing') === true;
-    return isRestarting || processes.state !== 'known'
-      ? null
-      : { reason: 'has no /etc/pve', sinceMs: processes.sinceMs };
+    if (isRestarting || processes.state !== 'known') return null;
+    // pmxcfs unmounts before it exits. While the list still has its process, the age of that list says nothing about this fault.
+    return { reason: 'has no /etc/pve', sinceMs: processes.value.includes('pmxcfs') ? atMs : processes.sinceMs };
   }
   if (hasLocalPmxcfs(host)) return findLostLock(host);
   if (hasHungCorosync(host))

@@ -32,6 +32,7 @@ import { LOCAL_MODE_FAULTS } from './local-mode.ts';
 import { PMXCFS_FAULTS } from './pmxcfs.ts';
 import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
 import { PROXMOX_NODE_FAULTS } from './proxmox-node.ts';
+import { PROXMOX_STORAGE_FAULTS } from './proxmox-storage.ts';
 import { NODE_NAME_FAULTS } from './node-names.ts';
 import { GUEST_FAULTS } from './guests.ts';
 import { MACHINE_FAULTS } from './machines.ts';
@@ -55,6 +56,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...LOCAL_MODE_FAULTS,
   ...PMXCFS_FAULTS,
   ...PROXMOX_NODE_FAULTS,
+  ...PROXMOX_STORAGE_FAULTS,
   ...HA_FAULTS,
   ...PACEMAKER_FAULTS,
   ...PROXMOX_HA_FAULTS,

@@ -5,7 +5,6 @@ import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating } from '../cluster/guest-owners.ts';
 import type { PlacedService } from '../cluster/ha-placement.ts';
-import type { Obstacle } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
@@ -144,25 +143,6 @@ export const endMaintenance = (facts: Facts, ha: HaScene, name: string): Remedy 
 
 export const restoreConfiguration = (sid: string): string =>
   `Restore its configuration from a backup. If the guest was deleted on purpose, run "ha-manager remove ${sid}".`;
-
-const OBSTACLES = {
-  directory: 'Run "pvecm updatecerts" on that node.',
-  // Proxmox VE 8 has only groups, and no "ha-manager rules". Proxmox VE 9 refuses "groupconfig" once it has converted them.
-  group:
-    'Add another online node to the group, or turn off its option "restricted". "ha-manager groupconfig" lists the groups.',
-  lrm: 'Start or restart pve-ha-lrm on that node.',
-  replica:
-    'Replicate its disks to all nodes that HA may choose, or restrict it to those with a replica by a strict HA rule.',
-  rule: 'Change the rule so that it allows another online node, or remove it. "ha-manager rules config" lists the rules.',
-  storage: 'Move its disks to shared storage, or replicate them.',
-};
-
-export function allowRecovery(facts: Facts, { crms }: HaScene, sid: string, obstacle?: Obstacle): Remedy | string {
-  if (obstacle === 'configuration') return restoreConfiguration(sid);
-  if (obstacle !== 'crm') return obstacle === undefined ? 'Check the HA status for the cause.' : OBSTACLES[obstacle];
-  const stopped = facts.nodes.flatMap(({ name }) => (crms.includes(name) ? [] : name));
-  return startHaServices(facts, stopped, 'Another node must run pve-ha-crm to take over as the manager.');
-}
 
 /** In the error state, HA accepts no request but "disabled" (ha-manager(1), "Error Recovery"). */
 function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[] {

@@ -87,9 +87,19 @@ export const NO_RECOVERY: Fault = {
   id: 'no-recovery',
   during: ['ha', 'restart', 'membership'],
   explanation:
-    'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
+    'An HA guest would stay down if its node failed, because of its rules, its disks, or something that it needs and that the other nodes lack.',
   fixSummary:
-    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or let *Repair* start the HA services on the other nodes.',
+    'Depending on the cause, let the HA rule allow another node, move the disks to shared storage or replicate them, or give the other nodes the storage, bridge, mapped device or memory. *Repair* ejects an ISO image that they lack, and starts their HA services.',
+};
+
+export const MIGRATION_FAILING: Fault = {
+  ...GAP,
+  id: 'ha-migration-failing',
+  check: 'workloads',
+  explains: ['guest-down'],
+  explanation: 'The HA of Proxmox VE keeps trying to migrate a guest, and each attempt fails.',
+  fixSummary:
+    'Correct the cause, which the finding names or the task log has. HA then completes the migration by itself. To end the attempts instead, end the maintenance mode or change the HA rule.',
 };
 
 export const NO_NODE_LEFT: Fault = {
@@ -106,6 +116,7 @@ const NO_WATCHDOG_MUX: Fault = {
   releasedId: 'no-fencing',
   severity: 'error',
   during: ['ha', 'restart'],
+  explains: ['no-recovery'],
   explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
   fixSummary:
     '*Repair* starts `watchdog-mux`. If it fails again, check the watchdog module in `/etc/default/pve-ha-manager`.',
@@ -135,6 +146,7 @@ export const PROXMOX_HA_FAULTS: readonly Fault[] = [
   LRM_DEAD,
   GUEST_FAILED,
   GUEST_DOWN,
+  MIGRATION_FAILING,
   HA_DISARMED,
   NO_WATCHDOG_MUX,
   NO_RECOVERY,

@@ -1,4 +1,5 @@
 /** The Proxmox VE HA settings that restrict the nodes on which a guest may run. */
+import type { NodeMeans, StartNeeds } from '../../guests/start-needs.ts';
 
 export interface AffinityRule {
   readonly id: string;
@@ -24,5 +25,11 @@ export interface HaRules {
 export interface Ties {
   readonly localStorages: readonly string[];
   readonly replicas: readonly string[];
+  /** It uses a device of its node without a mapping. */
   readonly hasDevices: boolean;
+  /** Missing in older captures and recordings. */
+  readonly needs?: StartNeeds;
 }
+
+/** The files and mapped devices of all HA guests, as one node has them. */
+export type GuestMeans = Required<Pick<NodeMeans, 'files' | 'mappings'>>;

@@ -3,9 +3,11 @@ import type { Transfers } from '../../conf/datacenter.ts';
 import type { HostNames } from '../../tool-output/host-names.ts';
 import type { PeerLogin } from '../../tool-output/peer-logins.ts';
 import type { PmxcfsView } from '../../tool-output/proxmox-members.ts';
+import type { FailingMigration } from '../../tool-output/proxmox-migrations.ts';
+import type { NodeStatus } from '../../tool-output/proxmox-status.ts';
 import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { SshServer } from '../../tool-output/ssh-server.ts';
-import type { HaRules, Ties } from './ha-rules.ts';
+import type { GuestMeans, HaRules, Ties } from './ha-rules.ts';
 
 export interface OutcomeValues {
   readonly pmxcfsView: PmxcfsView;
@@ -14,8 +16,12 @@ export interface OutcomeValues {
   /** pve-ha-lrm is running. */
   readonly lrmStart: boolean;
   readonly haRules: HaRules;
-  /** The HA guests that cannot run on every node, by their IDs: `vm:100`. */
+  /** By the ID of an HA guest: `vm:100`. An older recording has only those with local disks or devices. */
   readonly haTies: Readonly<Record<string, Ties>>;
+  readonly guestMeans: GuestMeans;
+  readonly nodeStatus: NodeStatus;
+  /** By the ID of the guest. Only the node of the HA manager knows them, and they are collected only while HA migrates a guest. */
+  readonly failingMigrations: Readonly<Record<string, FailingMigration>>;
   /** The HA guests that should run, and whose start no LRM has confirmed yet. */
   readonly haStarts: readonly string[];
   /** The node that has the configuration of each guest. */

@@ -11,18 +11,21 @@ import {
 import { hasSettled } from '../../health/observation/settled.ts';
 import { HOST_NAMES_SHELL, readHostNames } from '../../tool-output/host-names.ts';
 import { PEER_LOGINS_SHELL, readPeerLogins } from '../../tool-output/peer-logins.ts';
-import { readManager, runsLrm } from '../../tool-output/proxmox-ha.ts';
+import { isMoving, readManager, runsLrm } from '../../tool-output/proxmox-ha.ts';
 import {
   PROCESS_GROUPS_SHELL,
   readGivenUp,
   readPmxcfsView,
   readGuestOwners,
 } from '../../tool-output/proxmox-members.ts';
+import { MIGRATION_LOG_SHELL, readFailingMigrations } from '../../tool-output/proxmox-migrations.ts';
+import { NODE_STATUS_SHELL, readNodeStatus } from '../../tool-output/proxmox-status.ts';
 import { FAILED_TASKS_SHELL, listAskedGuests, readFailedTasks } from '../../tool-output/proxmox-tasks.ts';
 import { textOf } from '../../tool-output/sections.ts';
 import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts';
 import type { ScheduledQuestion } from './pacemaker-questions.ts';
-import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
+import { HA_TIES_SHELL, readGuestMeans, readHaTies } from './proxmox-needs.ts';
+import { HA_RULES_SHELL, readHaRuleFiles } from './proxmox-rules.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */
@@ -79,6 +82,14 @@ const areFailedTasksDue: ScheduledQuestion['isDue'] = ({ answers, last, nowMs })
   return failed.toSorted().join() === asked.toSorted().join() ? failed.length > 0 && ageS >= 60 : ageS >= 5;
 };
 
+/** An answer with failures is renewed until it has none, so that they do not count for a later migration. */
+const isMigrationLogDue: ScheduledQuestion['isDue'] = ({ answers, last, nowMs }) => {
+  const { master, services = [] } = valueOf(last?.proxmoxHa)?.manager ?? {};
+  const isAsked = master === valueOf(last?.pmxcfsView)?.nodeName && services.some(({ state }) => isMoving(state));
+  const hasFailures = Object.keys(valueOf(last?.failingMigrations) ?? {}).length > 0;
+  return (isAsked || hasFailures) && nowMs - (answers.get('migration-log')?.atMs ?? -Infinity) >= CONFIRM_S * 1000;
+};
+
 /** The other lines may have the password of a proxy. */
 const TRANSFERS_SHELL = `[ -e /etc/pve/datacenter.cfg ] || exit 0
 sed -nE '/^[[:space:]]*(migration|replication)/p' /etc/pve/datacenter.cfg`;
@@ -104,6 +115,7 @@ export const OUTCOME_QUESTIONS = [
   },
   { name: 'tree-transfers', command: TRANSFERS_SHELL, after: ['pmxcfs', 'services'], everyS: 60, needs: 'pmxcfs' },
   { name: 'ha-rules', command: HA_RULES_SHELL, after: ['pmxcfs', 'services'], everyS: 120, needs: 'pmxcfs' },
+  { name: 'node-status', command: NODE_STATUS_SHELL, after: ['services'], everyS: 20, needs: 'pmxcfs' },
   {
     ...COSTLY,
     name: 'ha-ties',
@@ -132,6 +144,14 @@ export const OUTCOME_QUESTIONS = [
     needs: 'pmxcfs',
     isDue: areFailedTasksDue,
   },
+  {
+    ...COSTLY,
+    name: 'migration-log',
+    command: MIGRATION_LOG_SHELL,
+    after: [],
+    needs: 'proxmox',
+    isDue: isMigrationLogDue,
+  },
 ] as const;
 
 const listStarts = (status: string): string[] =>
@@ -145,8 +165,8 @@ interface FactReader {
 
 /** Sets `isChange` on every known value after the first reading. The caller discards unchanged values, so only real changes keep it. */
 export function readOutcomes(answers: FactReader, isFirstReading: boolean): Required<OutcomeFacts> {
-  const read = <T>(name: string, parse: (text: string) => T): Reading<T> => {
-    const fact = answers.fact(name, parse, 'outcome');
+  const read = <T>(name: string, parse: (text: string) => T, key = 'outcome'): Reading<T> => {
+    const fact = answers.fact(name, parse, key);
     return isFirstReading || fact.state !== 'known' ? fact : { ...fact, isChange: true };
   };
   return {
@@ -155,6 +175,9 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     lrmStart: read('ha-node', runsLrm),
     haRules: read('ha-rules', readHaRuleFiles),
     haTies: read('ha-ties', readHaTies),
+    guestMeans: read('ha-ties', readGuestMeans, 'means'),
+    nodeStatus: read('node-status', readNodeStatus),
+    failingMigrations: read('migration-log', readFailingMigrations),
     haStarts: read('ha-manager', listStarts),
     guestOwners: read('guest-owners', readGuestOwners),
     transfers: read('tree-transfers', readTransfers),

@@ -1,11 +1,7 @@
-/** Reads the HA rules and groups of Proxmox VE, and the disks and devices that tie an HA guest to its node. Pure. */
-import { readGuest } from '../../guests/conf/guest-conf.ts';
+/** Reads the HA rules and groups of Proxmox VE. Pure. */
 import { isOn } from '../../guests/conf/properties.ts';
-import { judgeLines } from '../../guests/conf/proxmox-lines.ts';
 import { readSections } from '../../guests/conf/sections.ts';
-import { ownStoragesIn } from '../../guests/storages/own-storages.ts';
-import { listFullReplicas } from '../../guests/storages/proxmox-volumes.ts';
-import type { AffinityRule, HaRules, Ties } from '../../health/observation/ha-rules.ts';
+import type { AffinityRule, HaRules } from '../../health/observation/ha-rules.ts';
 
 const split = (list: string): string[] => list.split(/[\s,;]+/).filter((word) => word !== '');
 
@@ -59,7 +55,7 @@ export function toAffinityRule(fields: RuleFields): AffinityRule {
 }
 
 /** Each line begins with the path of its file and a colon. */
-function splitFiles(text: string): ReadonlyMap<string, string> {
+export function splitFiles(text: string): ReadonlyMap<string, string> {
   const byPath = Map.groupBy(text.matchAll(/^([\w./-]+):(.*)$/gm), ([, path = '']) => path);
   return new Map([...byPath].map(([path, lines]) => [path, lines.map(([, , line]) => `${line}\n`).join('')]));
 }
@@ -92,32 +88,4 @@ export function readHaRuleFiles(text: string): HaRules {
     rules: [...rules, ...readGroups(files.get('ha/groups.cfg') ?? '', services)],
     requests: services.map(({ sid, state }) => `${sid} ${state}`),
   };
-}
-
-/** Prints only the lines about disks and devices, so no password or note leaves the node. */
-export const HA_TIES_SHELL = String.raw`cd /etc/pve || exit 1
-ids=$(sed -nE 's/^(vm|ct):[[:space:]]*([0-9]+).*/\2/p' ha/resources.cfg 2>/dev/null | tr '\n' ' ')
-[ -n "$ids" ] || exit 0
-set --
-for file in nodes/*/qemu-server/*.conf nodes/*/lxc/*.conf; do
-  id=${'$'}{file##*/}
-  case " $ids" in *" ${'$'}{id%.conf} "*) set -- "$@" "$file" ;; esac
-done
-grep -sHE '^(\[|rootfs:|(efidisk|ide|sata|scsi|tpmstate|virtio|mp|hostpci|usb|serial|parallel|dev)[0-9]+:)' /dev/null "$@"
-grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|target|remove_job)([[:space:]]|$)' storage.cfg replication.cfg
-exit 0`;
-
-export function readHaTies(text: string): Record<string, Ties> {
-  const files = splitFiles(text);
-  const tied = [...files].flatMap(([path, conf]) => {
-    const [, node = '', folder, vmid] = /^nodes\/([^/]+)\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
-    if (vmid === undefined) return [];
-    const kind = folder === 'lxc' ? 'container' : 'vm';
-    const localStorages = ownStoragesIn(conf, kind, files.get('storage.cfg') ?? '');
-    const hasDevices = judgeLines(readGuest(conf), kind).devices.some(({ isMapped }) => !isMapped);
-    if (localStorages.length === 0 && !hasDevices) return [];
-    const replicas = listFullReplicas(files, { kind, node, vmid: Number(vmid) });
-    return [[`${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`, { localStorages, replicas, hasDevices }] as const];
-  });
-  return Object.fromEntries(tied);
 }

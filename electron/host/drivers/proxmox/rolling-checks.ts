@@ -19,10 +19,17 @@ import {
   pendingIn,
   type Needs,
 } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
+import {
+  describeLack,
+  findLack,
+  listStorageNeeds,
+  memoryOf,
+  storageOf,
+} from '../../../../agent/core/guests/start-needs.ts';
 import { isLocal, volumesOf, whyVolumesStay, confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { shutdownSeconds } from './guests.ts';
 import { flag, serviceOfGuest } from './ha-status.ts';
-import { confOnArrival, memoryOf, schedulerOf, type ProxmoxLook, type ProxmoxNode } from './rolling-facts.ts';
+import { confOnArrival, schedulerOf, type ProxmoxLook, type ProxmoxNode } from './rolling-facts.ts';
 import { readStorageContent } from './storages.ts';
 
 /** Runs a script on a node. The same script may get the same answer until the next look. */
@@ -42,11 +49,10 @@ export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string)
   const conf = confOnArrival(text, guest.kind);
   const devices = guest.kind === 'vm' ? judgeLines(conf, 'vm').devices.filter(({ isMapped }) => !isMapped) : [];
   if (devices.length > 0) return `It uses ${devices.map(({ key }) => key).join(', ')} on its node.`;
-  const storages = volumesOf(files, guest).flatMap(({ storageId }) => storageId ?? []);
+  const disks = guest.kind === 'vm' ? 'images' : 'rootdir';
+  const migrated = volumesOf(files, guest).map(({ volume }) => volume);
   const why =
-    whyNotThere(target, there, storages, needsOf(conf, guest.kind)) ??
-    whyWrongContent(there, guest, conf) ??
-    whyVolumesStay(files, guest, target);
+    whyNotThere(target, there, needsOf(conf, guest.kind), disks, migrated) ?? whyVolumesStay(files, guest, target);
   const service = serviceOfGuest(ha, guest.vmid);
   if (why !== null || service === undefined) return why;
   const seconds = shutdownSeconds(conf) ?? 0;
@@ -56,15 +62,28 @@ export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string)
   return whyNotMigrated({ ...ha, nodes }, service, target);
 }
 
-function whyNotThere(name: string, node: ProxmoxNode, storages: readonly string[], needs: Needs): string | null {
-  const all = [...storages, ...needs.volumes.map(storageOf)];
-  const storage = all.find((id) => !node.activeStorages.includes(id));
-  if (storage !== undefined) return `${name} does not have the storage ${storage}.`;
-  const bridge = needs.bridges.find((one) => !node.bridges.includes(one));
-  return bridge === undefined ? null : `${name} has no bridge ${bridge}.`;
+/** `disks`: the content type that Proxmox VE requires of a disk's storage. `more`: further volumes whose storages must be active. */
+function whyNotThere(
+  name: string,
+  node: ProxmoxNode,
+  { bridges, volumes }: Needs,
+  disks: 'images' | 'rootdir' | null,
+  more: readonly string[] = [],
+): string | null {
+  const defined = readStorages(node.files.get('storage.cfg') ?? '');
+  const storages = [
+    ...listStorageNeeds(
+      volumes.map(({ volume }) => volume),
+      defined,
+      disks,
+    ),
+    ...listStorageNeeds(more, defined, null),
+  ];
+  const active = Object.fromEntries(storages.map(({ id }) => [id, node.activeStorages.includes(id)]));
+  const lack = findLack({ storages, bridges }, name, { storages: active, bridges: node.bridges });
+  return lack === null ? null : `On ${name}, ${describeLack(lack)}.`;
 }
 
-const storageOf = ({ volume }: Needs['volumes'][number]): string => volume.slice(0, volume.indexOf(':'));
 /** A storage may list a linked clone with or without its base in front. */
 const fileOf = (volume: string): string => volume.replace(/^.*[:/]/, '');
 
@@ -75,7 +94,7 @@ async function whyMissing(
   { paths, volumes }: Omit<Needs, 'bridges'>,
 ): Promise<string | null> {
   for (const need of volumes) {
-    const path = quote(`/nodes/${node}/storage/${storageOf(need)}/content`);
+    const path = quote(`/nodes/${node}/storage/${storageOf(need.volume)}/content`);
     const content = readStorageContent(await ask(node, `limited 40 pvesh get ${path} --output-format json`));
     if (!content.some(({ volume }) => fileOf(volume) === fileOf(need.volume)))
       return `${node} does not have ${need.volume}, which the guest uses as ${need.slot}.`;
@@ -169,21 +188,8 @@ export async function whyNoStart(look: ProxmoxLook, ask: AskNode, guest: GuestVi
     return `A pending change to ${memoryOf(conf) / 2 ** 20} MiB of memory takes effect when the guest next starts, but ${node} does not have that much memory.`;
   const needs = needsOf(conf, kind);
   const why =
-    whyNotThere(node, own, [], needs) ??
-    (kind === 'vm' ? whyWrongContent(own, guest, conf) : null) ??
-    whyHaStartsElsewhere(look, own, guest, conf);
+    whyNotThere(node, own, needs, kind === 'vm' ? 'images' : null) ?? whyHaStartsElsewhere(look, own, guest, conf);
   return why ?? whyMissing(ask, node, needs);
-}
-
-/** A migration and a machine's start check the content type of each disk's storage, which may have changed since the last start. */
-function whyWrongContent({ files }: ProxmoxNode, { kind }: GuestView, conf: GuestConf): string | null {
-  const wanted = kind === 'vm' ? 'images' : 'rootdir';
-  const disks = needsOf(conf, kind).volumes.filter(({ volume }) => !/:(iso|snippets)\//.test(volume));
-  const wrong = readStorages(files.get('storage.cfg') ?? '').find(
-    ({ content, id }) =>
-      content.length > 0 && !content.includes(wanted) && disks.some((disk) => storageOf(disk) === id),
-  );
-  return wrong === undefined ? null : `The storage ${wrong.id} no longer allows the content type ${wanted}.`;
 }
 
 /** With ha-rebalance-on-start, HA moves a stopped guest before it starts it, with `force`: next_state_request_start in Manager.pm. */

@@ -16,6 +16,7 @@ import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { NodeLook } from '../adopted/rolling/node-scripts.ts';
 import { atNextStart, judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
+import { memoryOf } from '../../../../agent/core/guests/start-needs.ts';
 import { copiedBytes, volumesOf, confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { filesIn } from './guests.ts';
 import type { RuledHa } from './ha-rules.ts';
@@ -125,13 +126,6 @@ function haOf(look: ProxmoxLook, vmid: number): SeenGuest['ha'] {
     prefers: lasting.length === 1 ? (lasting[0] ?? null) : null,
   };
 }
-
-/** qm.conf(5) and pct.conf(5) have the same default. */
-const USUAL_MEMORY_MIB = 512;
-
-/** Bytes. */
-export const memoryOf = ({ options }: GuestConf): number =>
-  (Number(readProperties(options.get('memory') ?? '', 'current').get('current')) || USUAL_MEMORY_MIB) * 2 ** 20;
 
 /** Every server of the last fifteen years has these models. `host` goes only to the same processor. */
 const PORTABLE_PROCESSOR = /^(cputype=)?(kvm(32|64)|qemu(32|64)|x86-64-v2(-AES)?)$/;

@@ -113,7 +113,8 @@ class Manager:
 
     def set_service_state(self, sid, state, **details):
         service = self.services[sid]
-        log(f"service '{sid}': state changed from '{service['state']}' to '{state}'")
+        move = f"  (node = {service['node']}, target = {details['target']})" if 'target' in details else ''
+        log(f"service '{sid}': state changed from '{service['state']}' to '{state}'{move}")
         keep_keys(service, 'failed_nodes')
         service.update(state=state, uid=create_uid(), **details)
 
@@ -228,6 +229,8 @@ class Manager:
         elif result == WRONG_NODE:
             self.set_service_state(sid, 'error')
         else:
+            if result != SUCCESS:
+                log(f"service '{sid}' - migration failed (exit code {result})")
             self.resume(sid, resource, node=service['target' if result == SUCCESS else 'node'])
 
     advance_relocate = advance_migrate

@@ -25,6 +25,8 @@ import locks
 FOLDER = '/var/lib/pve-cluster'
 MEMBERS = '.members'
 GUEST_LIST = '.vmlist'
+# The stand-in for pvestatd writes it.
+REPORTS = '.rrd'
 NODE = socket.gethostname().split('.')[0]
 LINKS = {'local': f'nodes/{NODE}', **{name: f'nodes/{NODE}/{name}' for name in ('lxc', 'openvz', 'qemu-server')}}
 # Names the database that the files in the current directory belong to.
@@ -47,7 +49,7 @@ def apply_change(kind, path, *arguments):
 def list_paths():
     """A directory comes before its contents."""
     paths = [os.path.normpath(f'{folder}/{name}') for folder, folders, files in os.walk('.') for name in folders + files]
-    return [path for path in paths if not path.startswith((MEMBERS, GUEST_LIST)) and path not in LINKS]
+    return [path for path in paths if not path.startswith((MEMBERS, GUEST_LIST, REPORTS)) and path not in LINKS]
 
 
 def export_files():

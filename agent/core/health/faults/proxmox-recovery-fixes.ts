@@ -1,0 +1,101 @@
+/** The remedies for an HA guest of Proxmox VE that would not start on another node. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { nameMapping, type Lack } from '../../guests/start-needs.ts';
+import { quote } from '../../shell-word.ts';
+import type { Facts } from '../cluster/facts.ts';
+import type { PlacedService } from '../cluster/ha-placement.ts';
+import type { Recovery } from '../cluster/ha-recovery.ts';
+import type { HaScene } from '../cluster/ha-scene.ts';
+import type { Hindered } from '../cluster/ha-targets.ts';
+import type { Remedy } from '../finding.ts';
+import { restoreConfiguration, startHaServices } from './proxmox-ha-fixes.ts';
+
+const OBSTACLES = {
+  // Proxmox VE 8 has only groups, and no "ha-manager rules". Proxmox VE 9 refuses "groupconfig" once it has converted them.
+  group:
+    'Add another online node to the group, or turn off its option "restricted". "ha-manager groupconfig" lists the groups.',
+  rule: 'Change the rule so that it allows another online node, or remove it. "ha-manager rules config" lists the rules.',
+  storage: 'Move its disks to shared storage, or replicate them.',
+  memory: 'Free memory on the other nodes, reduce the memory of the guests, or add a node.',
+  devices: 'Add devices of the other nodes to the mapping, or run these guests on different nodes.',
+};
+
+function enableStorage(
+  { content, fault, id, nodes: enabled }: Extract<Lack, { kind: 'storage' }>['storage'],
+  nodes: readonly string[],
+): string {
+  if (fault === 'undefined') return `Define the storage ${id} again, or remove its volumes from the guest.`;
+  if (fault === 'disabled') return `Enable the storage with "pvesm set ${id} --disable 0".`;
+  if (fault === 'content') return `Add the content type ${content} to the storage ${id}.`;
+  const all = [...enabled, ...nodes].toSorted().join();
+  return `If ${listed(nodes)} can reach the storage, enable it there with "pvesm set ${id} --nodes ${all}". Otherwise move the volumes to a storage that all nodes have.`;
+}
+
+function adviseOn({ hindrance, nodes }: Hindered): string {
+  const names = listed(nodes);
+  switch (hindrance.kind) {
+    case 'directory':
+      return `Run "pvecm updatecerts" on ${names}.`;
+    case 'lrm':
+      return `Start or restart pve-ha-lrm on ${names}.`;
+    case 'watchdog':
+      return `Start watchdog-mux on ${names}.`;
+    case 'replica':
+      return `Replicate its disks to ${names}.`;
+    case 'storage':
+      return enableStorage(hindrance.storage, nodes);
+    case 'inactive':
+      return `Restore the storage on ${names}, where "pvesm status --storage ${hindrance.name}" prints the cause.`;
+    case 'bridge':
+      return `Create the bridge ${hindrance.name} on ${names}, or connect the guest to a bridge that all nodes have.`;
+    case 'disk':
+      return `Mount the storage ${hindrance.name} on ${names}. If its directory is not shared, move the disks to shared storage.`;
+    case 'image':
+      return `Eject the ISO image, or upload it on ${names}.`;
+    case 'file':
+      return `Provide ${hindrance.name} on ${names}, or remove it from the guest.`;
+    case 'mapping':
+      return `Add or correct the entry for ${names} in ${nameMapping(hindrance.name)}, under Datacenter > Resource Mappings or Directory Mappings. No other guest may be using the device.`;
+    case 'size':
+      return `Reduce the memory of the guest to what is installed on ${names}.`;
+    case 'processors':
+      return `Reduce the cores of the guest to the number on ${names}.`;
+  }
+}
+
+export const adviseOnHindered = (hindered: readonly Hindered[]): string => hindered.map(adviseOn).join(' ');
+
+/** Gets the guests that share a finding. */
+export type GroupRemedy = (services: readonly PlacedService[]) => Remedy;
+
+const ejectImage =
+  (ha: HaScene, image: string, text: string): GroupRemedy =>
+  (services) => ({
+    text,
+    steps: services.flatMap(({ node, sid }) =>
+      (ha.ties?.[sid]?.needs?.files ?? []).flatMap(({ name, slot }) => {
+        const command = `qm set ${quote(sid.slice('vm:'.length))} --${quote(slot)} none,media=cdrom`;
+        return name === image && node !== null ? { node, title: `Eject the ISO image from ${sid}`, command } : [];
+      }),
+    ),
+    confirmation: `${image} is no longer in use in ${listed(services.map(({ sid }) => sid))}.`,
+  });
+
+export function allowRecovery(
+  facts: Facts,
+  ha: HaScene,
+  sid: string,
+  { hindered = [], isAtRisk, obstacle }: Recovery,
+): GroupRemedy | Remedy | string {
+  const first = hindered[0]?.hindrance;
+  if (first !== undefined) {
+    const restrict =
+      ' Alternatively, restrict the guest to the nodes that can run it, with a strict HA rule or a restricted group.';
+    const text = adviseOnHindered(hindered) + (isAtRisk ? restrict : '');
+    return first.kind === 'image' ? ejectImage(ha, first.name, text) : { text };
+  }
+  if (obstacle === 'configuration') return restoreConfiguration(sid);
+  if (obstacle !== 'crm') return obstacle === undefined ? 'Check the HA status for the cause.' : OBSTACLES[obstacle];
+  const stopped = facts.nodes.flatMap(({ name }) => (ha.crms.includes(name) ? [] : name));
+  return startHaServices(facts, stopped, 'Another node must run pve-ha-crm to take over as the manager.');
+}

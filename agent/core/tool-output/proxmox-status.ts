@@ -1,0 +1,111 @@
+/** Reads the storages, bridges and memory of a Proxmox VE node, without touching a storage. Pure. */
+import { readStorages, type Storage } from '../guests/conf/storage-conf.ts';
+
+export interface StorageStatus {
+  readonly id: string;
+  /** Missing while pvestatd has not told. */
+  readonly isActive?: boolean;
+  /** It is shared, and may have the disks of guests. */
+  readonly hasSharedDisks: boolean;
+  /** The mount point of /etc/fstab that should hold its directory, but is not mounted. */
+  readonly unmounted?: string;
+}
+
+export interface NodeStatus {
+  /** The time for which pvestatd has been running without a report. Null if it is stopped, or its reports cannot be read. */
+  readonly silentS: number | null;
+  /** Those that are enabled on this node. */
+  readonly storages: readonly StorageStatus[];
+  readonly bridges: readonly string[];
+  /** In bytes. `available` includes the cache of ZFS, which shrinks on demand. `all` includes the swap space. */
+  readonly memory: { readonly available: number; readonly all: number };
+  readonly processors: number;
+}
+
+/** pvestatd reports every 10 s. A storage that does not answer slows each round by some seconds. */
+export const STATUS_SILENT_S = 45;
+
+/** Two rounds of pvestatd. */
+const MISSED_S = 15;
+
+/**
+ * pvestatd reports its node and then each active storage, with the time (update_status in PVE/Service/pvestatd.pm). pmxcfs keeps a
+ * report for five minutes, and /cluster/resources ignores its time.
+ */
+export const NODE_STATUS_SHELL = String.raw`cd /etc/pve && node=$(readlink local) || exit 1
+node=${'$'}{node##*/}
+echo "node $node"
+date '+now %s'
+stat -c 'changed %Y %n' .rrd storage.cfg /run/systemd/units/invocation:pve-cluster.service /run/systemd/units/invocation:pvestatd.service 2>/dev/null
+grep -asE "^pve[^/]*(node|storage)[^/]*/$node(:|/)" .rrd
+grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content)([[:space:]]|$)' storage.cfg
+for path in /sys/class/net/*; do
+  case ${'$'}{path##*/} in tap[0-9]*i* | veth[0-9]*i* | fwbr[0-9]* | fwpr[0-9]* | fwln[0-9]*) ;; *) echo "interface ${'$'}{path##*/}" ;; esac
+done
+set -- /proc/meminfo /proc/cpuinfo /proc/mounts
+for file in /etc/fstab /proc/spl/kstat/zfs/arcstats; do [ ! -e $file ] || set -- "$@" $file; done
+awk 'FILENAME ~ /mounts/ { mounted[$2] = 1; next }
+FILENAME ~ /fstab/ { sub("/+$", "", $2); if ($1 !~ /^#/ && $2 ~ "^/." && $4 !~ /noauto/ && !($2 in mounted)) print "unmounted", $2; next }
+/^(MemTotal|MemAvailable|SwapTotal):/ { print $1, $2 }
+/^(size|c_min) / { print "arc_" $1 ":", $3 }
+/^processor/ { count++ }
+END { print "processors:", count }' "$@"`;
+
+/** pvestatd cannot tell an empty mount point from a storage, unless it has the option is_mountpoint. */
+const findUnmounted = ({ abilities, isShared, path }: Storage, unmounted: readonly string[]): string | undefined =>
+  isShared && abilities.isSharedByHand ? unmounted.find((point) => `${path}/`.startsWith(`${point}/`)) : undefined;
+
+export function readNodeStatus(text: string): NodeStatus {
+  const numberOf = (pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? Number.NaN);
+  const fieldOf = (name: string): number => numberOf(new RegExp(`^${name}: (\\d+)$`, 'm'));
+  const changeOf = (name: string): number => numberOf(new RegExp(`^changed (\\d+) .*${name}$`, 'm'));
+  const node = /^node (\S+)$/m.exec(text)?.[1];
+  if (node === undefined || Number.isNaN(fieldOf('MemAvailable'))) throw new Error('the answer is incomplete');
+  // A restart of pmxcfs loses all reports.
+  const startS = Math.max(changeOf('pvestatd.service'), changeOf('pve-cluster.service') || 0);
+  const isReporting = !Number.isNaN(startS + changeOf('.rrd'));
+  // After an upgrade, a node has reports in two formats for a while.
+  const nodeTimes = [...text.matchAll(/^pve[^/]*node[^/]*\/[^:]+:[^:]*:[^:]*:(\d+):/gm)].map(([, time]) =>
+    Number(time),
+  );
+  const reports = [...text.matchAll(/^pve[^/]*storage[^/]*\/[^/]+\/([^:]+):(\d+):/gm)];
+  const nodeS = Math.max(0, ...nodeTimes);
+  const nowS = numberOf(/^now (\d+)$/m);
+  const silentS = isReporting ? Math.max(0, nowS - Math.max(nodeS, startS)) : null;
+  // All storages of a round have the same time. Without any, the next report of the node shows that the round has ended.
+  const roundS = Math.max(nodeS - STATUS_SILENT_S, ...reports.map(([, , time]) => Number(time)));
+  const rate = (id: string): boolean | undefined => {
+    if (silentS === null || nowS - nodeS > STATUS_SILENT_S) return undefined;
+    const lastS = Math.max(0, ...reports.flatMap(([, own, time]) => (own === id ? Number(time) : [])));
+    if (lastS >= roundS) return true;
+    if (roundS - Math.max(lastS, startS, changeOf('storage.cfg') || 0) >= MISSED_S) return false;
+    return roundS - lastS < MISSED_S || undefined;
+  };
+  const unmounted = text.match(/(?<=^unmounted ).*/gm) ?? [];
+  const storages = readStorages(text.match(/(?<=^storage\.cfg:).*/gm)?.join('\n') ?? '')
+    .filter(({ isDisabled, nodes }) => !isDisabled && (nodes.length === 0 || nodes.includes(node)))
+    .map((storage): StorageStatus => {
+      const { abilities, content, id, isShared } = storage;
+      const point = findUnmounted(storage, unmounted);
+      const isActive = point === undefined && rate(id);
+      const hasDisks =
+        content.length === 0 ? !abilities.isForBackupsOnly : content.some((type) => /^(images|rootdir)$/.test(type));
+      return {
+        id,
+        hasSharedDisks: isShared && hasDisks,
+        ...(isActive !== undefined && { isActive }),
+        ...(point !== undefined && { unmounted: point }),
+      };
+    });
+  const cache = Math.max(0, fieldOf('arc_size') - fieldOf('arc_c_min') || 0);
+  return {
+    silentS,
+    storages,
+    bridges: text.match(/(?<=^interface ).*/gm) ?? [],
+    memory: {
+      available: fieldOf('MemAvailable') * 1024 + cache,
+      all: (fieldOf('MemTotal') + fieldOf('SwapTotal')) * 1024,
+    },
+    processors: fieldOf('processors'),
+  };
+}
