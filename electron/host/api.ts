@@ -2,6 +2,7 @@
  * The interface between the page and the desktop's back end, carried by Electron IPC or a WebSocket, with birpc on
  * both. The back end holds all state and pushes complete snapshots. Types only.
  */
+import type { Acknowledgement } from '../../agent/core/health/past-events.ts';
 import type { TimerChange } from '../../agent/core/conf/watchdogs/dependent-timers.ts';
 import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import type { Refreshed } from '../../agent/core/updates/refresh.ts';
@@ -553,10 +554,10 @@ export interface BackendApi
   dissolve(clusterId: string): Promise<{ operation: string }>;
   /** Says what the change would do to guests, HA and the rest, or rejects with a refusal. Empty when no connected agent has this call. */
   dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
-  /** Examines every member that is connected. Changes nothing. */
+  /** Examines every member that is connected, and repeats all measurements. Changes nothing. */
   checkUp(clusterId: string): Promise<ClusterCheckup>;
-  /** Turns the warning about past pauses of the engine into a note, until a new pause or the next start of the app. */
-  dismissPauses(clusterId: string): Promise<void>;
+  /** Ends the warning about these events of a finding, such as fencings. A later event brings it back. */
+  acknowledge(clusterId: string, events: readonly Acknowledgement[]): Promise<void>;
   /** A second of packets between the host and all free hosts; nothing when there is no other. */
   checkNetwork(hostId: string): Promise<Check[]>;
   testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;

@@ -23,6 +23,7 @@ import { checkWorkloads, openWorkloadReader } from './drivers/check-workloads.ts
 import { driverOf } from './drivers/pick-driver.ts';
 import { diagnoseCluster } from './drivers/repair/run-repair.ts';
 import { emptyEventLog } from './event-log.ts';
+import { Acknowledgements } from './fleet/acknowledgements.ts';
 import { ApplyChecks } from './fleet/apply-checks.ts';
 import { checkCluster } from './fleet/check-cluster.ts';
 import { Checkups } from './fleet/checkups.ts';
@@ -112,6 +113,7 @@ export class HostApp {
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
     const commandLog = new CommandLog(options.settingsDirectory, warn);
     const offMarks = new OffMarks(options.settingsDirectory, warn);
+    const acknowledgements = new Acknowledgements(options.settingsDirectory, warn);
     this.#captures = new OpenCaptures(options.settingsDirectory, changed);
     const watched = {
       changed,
@@ -127,7 +129,7 @@ export class HostApp {
     });
     this.#checkups = new Checkups({
       ...watched,
-      examine: (id, ignoresOperation) => runReading(() => checkCluster(this.#fleet, id, ignoresOperation)),
+      examine: (id, how) => runReading(() => checkCluster(this.#fleet, id, how)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
           ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)
@@ -153,7 +155,11 @@ export class HostApp {
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
       capabilities: (cluster) => capabilitiesOf(driverOf(cluster)),
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
-      operationOn: (clusterId) => ({ ...this.#operations.changingCluster(clusterId), offMarks: offMarks.list() }),
+      operationOn: (clusterId) => ({
+        ...this.#operations.changingCluster(clusterId),
+        offMarks: offMarks.list(),
+        acknowledged: acknowledgements.of(clusterId),
+      }),
       mustStay: (hostId) => this.#rolling.mustStay(hostId),
       treeChanged: (clusterId, path) => {
         this.#renderers.treeChanged(clusterId, path);
@@ -215,6 +221,7 @@ export class HostApp {
       networkTests: this.#networkTests,
       linkHistories: this.#linkHistories,
       offMarks,
+      acknowledgements,
       ownTasks: this.#ownTasks,
       rolling: this.#rolling,
       events: () => this.#events.all().filter(({ hostId }) => !this.#fleet.demos.hasEnded(hostId)),

@@ -14,12 +14,13 @@ import { listCheckRows } from '../../agent/core/health/presenter/check-rows.ts';
 import type { Problem } from '../../agent/core/health/presenter/problems.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
+import { useNow } from '../design/environment.ts';
 import { onAsked } from '../routing/route.ts';
 import { useHealth } from './store.ts';
 import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
 import IconButton from '../ui/IconButton.vue';
-import { clockTime } from '../words/time.ts';
+import { clockTime, duration } from '../words/time.ts';
 import ProblemCard from './ProblemCard.vue';
 
 /** The six checks. One is open at a time, at first that with the worst problem, and the diagram marks what it is about. */
@@ -49,6 +50,11 @@ watch(open, () => (chosenKey.value = ''));
 const findShown = (problems: readonly Problem[]) => problems.find(({ key }) => key === chosenKey.value) ?? problems[0];
 
 const rows = computed(() => listCheckRows(health.shown ?? cluster, health.problems, open.value));
+const now = useNow();
+/** The ages count in minutes, so the panel need not be drawn every second. */
+const coarseNow = computed(() => Math.ceil(now.value / 10_000) * 10_000);
+const describeAge = (measuredMs: number | null): string =>
+  measuredMs === null ? 'now' : `${duration(coarseNow.value - measuredMs)} ago`;
 const gaps = computed(() => (cluster.checkup.last === null ? [] : uncheckedWords(cluster.checkup.last)));
 const age = computed(() => {
   const { error, isOld, isRunning, last } = cluster.checkup;
@@ -85,7 +91,7 @@ onAsked('check-up', checkAgain);
     </header>
     <ul aria-label="Checks">
       <li
-        v-for="{ id, title, question, state, status, summary, problems, answers } in rows"
+        v-for="{ id, title, question, state, status, measuredMs, summary, problems, answers } in rows"
         :key="id"
         class="check"
         :class="[state, { open: id === open }]"
@@ -100,7 +106,11 @@ onAsked('check-up', checkAgain);
         >
           <component :is="ICONS[state]" class="icon icon-16" aria-hidden="true" />
           <span class="title truncate">{{ title }}</span>
-          <span class="status small-text"
+          <span v-if="state === 'passed' && cluster.capabilities.isLive" class="status small-text"
+            >{{ status === '' ? '' : `${status} · ` }}<span class="unseen">Passed </span
+            ><span data-testid="evidence-age">{{ describeAge(measuredMs) }}</span></span
+          >
+          <span v-else class="status small-text"
             ><span v-if="state === 'passed'" class="unseen">Passed </span>{{ status }}</span
           >
           <FoldMark :open="id === open" class="arrow" />

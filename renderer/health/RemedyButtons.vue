@@ -1,7 +1,8 @@
 <script setup lang="ts">
 import { LoaderCircle } from '@lucide/vue';
 import { computed } from 'vue';
-import { findingKey, isDismissible, withEffects, type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { findingKey, withEffects, type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { listAcknowledgements } from '../../agent/core/health/past-events.ts';
 import { listNotes, needsDiagnosis } from '../../agent/core/repair/diagnosis.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
@@ -71,11 +72,17 @@ function offerFor(action: Action): Offer | null {
       return { text: 'Review files…', changes: false, run: () => reviewSetAside(action.id) };
     case 'edit-conf':
       return editConf;
+    case 'open-timeline':
+      return { text: 'Open Timeline', changes: false, run: () => goTo({ screen: 'timeline', rest: '' }) };
   }
 }
 
-const dismiss = (): Promise<boolean> =>
-  toasts.attempt('Could not dismiss the warning', () => backend.dismissPauses(cluster.id));
+function offerAcknowledge(): Offer | null {
+  const events = listAcknowledgements(finding);
+  if (events.length === 0 || !cluster.capabilities.isLive) return null;
+  const run = () => toasts.attempt('Could not acknowledge the warning', () => backend.acknowledge(cluster.id, events));
+  return { text: 'Acknowledge', changes: false, testId: 'acknowledge', run };
+}
 
 const runsSteps = computed(() => canRunSteps(cluster, finding));
 const repair = computed(() => offerRepair(cluster, finding));
@@ -95,7 +102,7 @@ const offers = computed((): Offer[] => {
     repair.value && { ...repair.value, changes: false, testId: 'repair' },
     action === undefined ? null : offerFor(action),
     action?.kind === 'separate-node' && action.canRejoin ? offerRejoin(action.name) : null,
-    isDismissible(finding) && cluster.capabilities.isLive ? { text: 'Dismiss', changes: false, run: dismiss } : null,
+    offerAcknowledge(),
   ].flatMap((offer) => (offer === null || (offer.changes && !cluster.capabilities.isLive) ? [] : offer));
 });
 /** Where the administrator must act, a check tells whether that has worked. */

@@ -1,5 +1,6 @@
 /** Compares what the app says with what the cluster's own tools say. Pure. */
 import type { ClusterMember, ClusterState } from '../../electron/host/api.ts';
+import { isCalledHealthy } from '../called-healthy.ts';
 import type { ClusterType } from './cluster.ts';
 import {
   findDoubleStarts,
@@ -35,7 +36,6 @@ interface Evidence {
 }
 
 const when = (condition: boolean, mistake: string): string[] => (condition ? [mistake] : []);
-const isCalledHealthy = ({ health }: ClusterState): boolean => health.isSound && health.label === 'Healthy';
 
 /** A damaged nodelist gives a node another name, or only its address. */
 function isAmong({ corosync, name }: NodeReading, names: readonly string[]): boolean {

@@ -12,6 +12,7 @@ import { withoutSilentNodes } from '../../renderer/words/cluster-words.ts';
 import { firewallSwitch, isSwitchedOn } from '../../renderer/words/firewall-words.ts';
 import { stateOf } from '../../renderer/words/guest-facts.ts';
 import { brokenIn } from '../../renderer/words/member-links.ts';
+import { listImpairedChecks } from '../called-healthy.ts';
 
 export interface Statements {
   readonly sidebar: { readonly tone: string; readonly words: string };
@@ -27,6 +28,8 @@ export interface Statements {
   readonly mayStop: readonly { readonly name: string; readonly words: string }[];
   /** The errors and warnings of the check-up that the page shows. */
   readonly findings: readonly { readonly id: string; readonly severity: string }[];
+  /** The titles of the checks that have an error or a warning. */
+  readonly impaired?: readonly string[];
   /** The state of each guest in the list: `Running`. */
   readonly guests: readonly { readonly vmid: number; readonly node: string; readonly label: string }[];
   /** The words beside the firewall's switch, and the state of each node in lower case; null while it shows no switch. */
@@ -78,6 +81,7 @@ export function statementsOf(
     cards: nodeFacts(cluster, broken, () => null).map(({ brief, name, tone }) => ({ name, tone, words: brief })),
     mayStop: members.map(({ name, nodeId }) => ({ name, words: mayStop(factsOf(known, nodeId, 'off')).headline })),
     findings: [...cluster.findings, ...(checkup.last?.news ?? [])].filter(({ severity }) => severity !== 'info'),
+    impaired: listImpairedChecks(cluster),
     guests: withoutSilentNodes(guests, cluster, answers).map((guest) => ({
       vmid: guest.vmid,
       node: guest.node,
@@ -94,6 +98,7 @@ export function contradictions({
   findings,
   firewall,
   guests,
+  impaired = [],
   mayStop: asked,
   sidebar,
   strip,
@@ -127,6 +132,7 @@ export function contradictions({
   );
   deny(strip === '' && (centres.length > 1 || down.length > 0), 'a node is down, and there is no strip');
   deny(strip === '' && cards.some(({ tone }) => tone === 'bad'), 'a card is red, and there is no strip');
+  deny(sidebar.tone === 'good' && impaired.length > 0, `the sidebar is green beside ${impaired.join(' and ')}`);
   deny(sidebar.tone === 'good' && strip !== '', 'the sidebar is green beside a strip');
   deny(sidebar.tone === 'good' && findings.length > 0, 'the sidebar is green beside an error or a warning');
   deny(

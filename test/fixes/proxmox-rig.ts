@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import type { CheckId, Finding } from '../../agent/core/health/finding.ts';
 import { until } from '../../agent/os/wait.ts';
+import { isPresentFault } from '../called-healthy.ts';
 import { ProceduresOnPve } from '../hosts/adopted/proxmox/procedures-on-pve.ts';
 import { NODES } from '../hosts/proxmox/pve-hosts.ts';
 
@@ -128,7 +129,7 @@ export class ProxmoxRig {
   }
 
   listFaults(): Finding[] {
-    return this.on.cluster.findings.filter(({ severity }) => severity !== 'info');
+    return this.on.cluster.findings.filter(isPresentFault);
   }
 
   async waitForStatus(holds: () => boolean, withinMs: number): Promise<void> {

@@ -109,6 +109,7 @@ export const FAULT_IDS = [
   'node-deleted',
   'node-excluded',
   'node-failed',
+  'node-fenced',
   'node-folder-missing',
   'node-held',
   'node-local-mode',

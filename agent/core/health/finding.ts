@@ -19,7 +19,7 @@ export type Action =
   | { readonly kind: 'separate-node'; readonly nodeId: number; readonly name: string; readonly canRejoin: boolean }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
-  | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' };
+  | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' | 'open-timeline' };
 
 /** One command of a fix. It runs as root. */
 export interface FixStep {
@@ -122,6 +122,12 @@ export interface Quote extends Evidence {
   readonly tool: string;
 }
 
+/** Something that has happened to a node. `atMs`: milliseconds since 1970, by the clock of the node that has recorded it. */
+export interface PastEvent {
+  readonly node: string;
+  readonly atMs: number;
+}
+
 /** Findings that are not about the health of a cluster, such as those of may-stop, have ids of their own. */
 export interface Finding<Id extends string = FindingId> {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
@@ -155,6 +161,8 @@ export interface Finding<Id extends string = FindingId> {
   /** Each workload that it affects. */
   readonly workloads?: readonly WorkloadFate[];
   readonly quote?: Quote;
+  /** It warns of these past events. Nothing can fix them, so the administrator acknowledges them. */
+  readonly events?: readonly PastEvent[];
   /** The program that runs but does not respond. */
   readonly silentProgram?: 'pmxcfs' | 'Corosync';
   /** The findings that this one has caused. They are not listed by themselves. */
@@ -177,9 +185,6 @@ export const isRepairable = ({ fix }: Finding): boolean => fix === 'repair' || f
 /** Repair follows advice, and switches on what an administrator has switched off, only when it is asked to. */
 export const isFixedByDefault = (found: Finding): boolean =>
   isRepairable(found) && (found.fix !== 'steps' || (found.impact !== 'off' && found.impact !== 'advice'));
-
-/** A warning about a past event, which nothing can fix. */
-export const isDismissible = ({ id, severity }: Finding): boolean => id === 'token-short' && severity === 'warning';
 
 /** Identifies a finding while its wording changes. */
 export const findingKey = ({ fault, id, nodes, subjects = [] }: Finding): string =>
@@ -209,7 +214,17 @@ export const toFixTarget = ({ check, fault, id, impact, nodes, remedy, subjects 
 /** A pure function. A rule whose facts are unknown finds nothing. */
 export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => readonly Found[];
 
-type OptionalField = 'cause' | 'detail' | 'links' | 'ports' | 'quote' | 'resets' | 'resource' | 'summary' | 'workloads';
+type OptionalField =
+  | 'cause'
+  | 'detail'
+  | 'events'
+  | 'links'
+  | 'ports'
+  | 'quote'
+  | 'resets'
+  | 'resource'
+  | 'summary'
+  | 'workloads';
 
 export interface Details extends Partial<Pick<Finding, 'evidence' | 'nodes' | OptionalField>> {
   readonly remedy?: Remedy | string | null;
@@ -222,7 +237,7 @@ export function finding<Id extends string = FindingId>(
   details: Details = {},
 ): Finding<Id> {
   const { evidence = [], nodes = [], remedy = null } = details;
-  const { cause, detail, links, ports, quote, resets, resource, summary, workloads } = details;
+  const { cause, detail, events, links, ports, quote, resets, resource, summary, workloads } = details;
   return {
     id,
     severity,
@@ -238,6 +253,7 @@ export function finding<Id extends string = FindingId>(
     ...(resource && { resource }),
     ...(workloads && { workloads }),
     ...(quote && { quote }),
+    ...(events && { events }),
     evidence,
     remedy: typeof remedy === 'string' ? { text: remedy } : remedy,
   };

@@ -14,7 +14,7 @@ import { rateStatus } from './presenter/label.ts';
 
 export interface Verdict extends Pick<Membership, 'label' | 'level' | 'survives'> {
   readonly checks: readonly Check[];
-  /** No check has failed, and no fault keeps one from being answered. There may be warnings. */
+  /** Nothing calls for an alarm. There may be warnings, and HA may lack a spare node because the others are out on purpose. */
   readonly isSound: boolean;
   /** What is wrong, or that nothing is. */
   readonly alarm: Alarm;
@@ -55,14 +55,13 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
   const current = causes.flatMap(withEffects);
   const outages = listOutages(current, facts);
   const reset = isLive ? findReset(current, facts) : null;
-  const warnings = causes.filter(
-    (found) => found.severity !== 'info' && !found.isFromNode && !isInMembership(found, facts),
-  ).length;
+  const warnings = causes.filter((cause) => withEffects(cause).some(({ severity }) => severity !== 'info'));
   const willReset = reset !== null && !reset.isUncertain;
-  const status = rateStatus({ membership, answered, faults, warnings, down: outages.filter(isDown).length, willReset });
+  const down = outages.filter(isDown).length;
+  const { reservation, ...status } = rateStatus({ membership, answered, faults, warnings, down, willReset });
   const alarm =
     status.isSound || !isLive
-      ? [membership.headline, ...(isLive && warnings > 0 ? [`The cluster has ${status.label}.`] : [])]
+      ? [membership.headline, ...(isLive && reservation !== undefined ? [reservation] : [])]
       : composeAlarm({ facts, membership, causes, outages, reset });
   return {
     ...status,

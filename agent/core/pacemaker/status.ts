@@ -66,11 +66,15 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
     const last = byDevices.find(({ node }) => node === name);
     return state === 'offline' && last?.state === 'done' && last.atMs !== null ? { node: name, atMs: last.atMs } : [];
   });
+  const fencings = byDevices.flatMap(({ atMs, node, state }) =>
+    state === 'done' && atMs !== null ? { node, atMs } : [],
+  );
   const beingFenced = [...new Set(resets.flatMap(({ node, state }) => (state === 'running' ? node : [])))];
   return {
     ...summary,
     ...(confirmedByHand.length > 0 && { confirmedByHand }),
     ...(fenced.length > 0 && { fenced }),
+    ...(fencings.length > 0 && { fencings }),
     ...(beingFenced.length > 0 && { beingFenced }),
     ...readStatusDetails(root),
     failedActions: failures.map(({ failure: { atMs, node, operation, reason }, isExitReason, resource }) => ({

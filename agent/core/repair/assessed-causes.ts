@@ -20,9 +20,9 @@ const ROOT_CAUSES: ReadonlySet<FindingId> = new Set([
 const isOutage = (found: Finding): boolean =>
   withEffects(found).some(({ id }) => id === 'silent' || id === STORE_FAILED);
 
-/** The findings that may become causes. The other warnings about our agent have their own buttons and pages. */
+/** The findings that may become causes. A past fencing, and the other warnings about our agent, have their own buttons. */
 export function listCandidates({ assessment: { allFindings, findings }, kind }: ClusterEvidence): readonly Finding[] {
-  if (kind !== 'agent') return findings;
+  if (kind !== 'agent') return findings.filter(({ id }) => id !== 'node-fenced');
   return [
     ...new Set([
       ...allFindings.filter(isOutage),

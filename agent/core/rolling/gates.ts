@@ -32,9 +32,10 @@ export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   return [...links, ...storages, ...resources, ...witness];
 }
 
+/** A past fencing is no fault of the present state, and the run itself notices a node that fails. */
 export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
   findings
-    .filter((found) => found.severity !== 'info' && !isCausedBy(found, 'update'))
+    .filter((found) => found.severity !== 'info' && found.id !== 'node-fenced' && !isCausedBy(found, 'update'))
     .flatMap(({ id, message, nodes, severity }) =>
       (nodes.length === 0 ? [''] : nodes).map((node) => ({ key: `${severity} ${id} ${node}`.trim(), text: message })),
     );

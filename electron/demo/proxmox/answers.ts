@@ -65,6 +65,12 @@ function formatTrial({ bootMs, trial }: Server): string | null {
   return [JSON.stringify(meta), toUptime(deadlineMs), phase, end?.decided ?? 'open', due, report].flat().join('\n');
 }
 
+function formatResetLog({ name, resetsMs }: Server): string {
+  const formatReset = (atMs: number): string =>
+    `${(atMs / 1000).toFixed(6)} ${name} watchdog-mux[700]: client watchdog expired - disable watchdog updates\n-- Reboot --\n`;
+  return `begin 0\n${resetsMs.map(formatReset).join('')}`;
+}
+
 const formatUnit = (name: string, isActive: boolean): string =>
   `Id=${name}.service\nLoadState=loaded\nActiveState=${isActive ? 'active' : 'inactive'}\nUnitFileState=enabled\n\n`;
 
@@ -132,6 +138,7 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     key: key === null ? NO_KEY : `${digest(key)}256\n`,
     'key-file': key && `256 ${Math.floor((bootMs ?? 0) / 1000)}\n${digest(key)}`,
     trial: formatTrial(server),
+    'reset-log': formatResetLog(server),
     addresses: addresses.map(formatAddress).join(''),
     'all-addresses': addresses.map(formatAddress).join(''),
     cabling: formatCabling(server),

@@ -93,6 +93,7 @@ export class SimulatedCluster {
     for (const server of this.servers) {
       if (!server.isWatchdogArmed || this.isQuorate(server)) continue;
       if (nowMs - server.lastQuorateMs < PROXMOX_WATCHDOG.timeoutS * 1000) continue;
+      server.resetsMs.push(nowMs);
       this.powerOff(server);
       this.boot(server);
     }

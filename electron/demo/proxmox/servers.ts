@@ -40,6 +40,8 @@ export interface Server {
   hold: string | null;
   lastQuorateMs: number;
   isWatchdogArmed: boolean;
+  /** The times at which its watchdog has reset it. */
+  readonly resetsMs: number[];
   isInMaintenance: boolean;
   trial: Trial | null;
 }
@@ -85,6 +87,7 @@ export function createServers(nowMs: number): Server[] {
       hold: null,
       lastQuorateMs: nowMs,
       isWatchdogArmed: false,
+      resetsMs: [],
       isInMaintenance: false,
       trial: null,
     };

@@ -9,6 +9,7 @@ import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import type { Acknowledgements } from '../fleet/acknowledgements.ts';
 import type { OffMarks } from '../fleet/off-marks.ts';
 import type { Screens } from '../guests/screens.ts';
 import type { Uploads } from '../guests/uploads.ts';
@@ -28,6 +29,7 @@ export interface CallContext extends DriverContext {
   readonly networkTests: NetworkTests;
   readonly linkHistories: LinkHistories;
   readonly offMarks: OffMarks;
+  readonly acknowledgements: Acknowledgements;
   readonly ownTasks: OwnTasks;
   readonly rolling: RollingRuns;
   events(): HostEvent[];

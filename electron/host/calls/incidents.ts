@@ -51,11 +51,21 @@ export const checkupCalls = {
   checkUp: {
     input: z.tuple([id]),
     permission: 'always',
-    run: ({ checkups }, clusterId) => checkups.run(clusterId),
+    run: ({ checkups }, clusterId) => checkups.run(clusterId, { measuresAll: true }),
   },
-  dismissPauses: {
-    input: z.tuple([id]),
+  acknowledge: {
+    input: z.tuple([
+      id,
+      z.array(z.object({ fault: z.string().max(64), node: z.string().max(255), atMs: time })).max(20_000),
+    ]),
     permission: 'always',
-    run: async ({ checkups }, clusterId) => checkups.dismissPauses(clusterId),
+    async run({ acknowledgements, changed, checkups, fleet }, clusterId, events) {
+      acknowledgements.add(fleet.cluster(clusterId).id, events);
+      fleet.reassess();
+      changed();
+      // The findings of a health check count until the next one.
+      const { news = [] } = checkups.stateOf(fleet.cluster(clusterId)).last ?? {};
+      if (news.some((found) => events.some(({ fault }) => fault === found.fault))) await checkups.run(clusterId);
+    },
   },
 } satisfies Partial<Calls>;

@@ -14,17 +14,23 @@ import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterCheckup, ClusterMember, ClusterView } from '../api.ts';
 import type { SshConnection } from '../ssh/connection.ts';
+import type { CheckupOptions } from './checkups.ts';
 import type { Fleet } from './fleet.ts';
 import type { RemoteHost } from './remote-host.ts';
 
 /** A host whose Corosync hangs takes longer to inspect; then its last facts count. Milliseconds. */
 const INSPECT_MS = 10_000;
+const MEASURE_MS = 45_000;
 
 /** The app does not watch a simulated host, whose shell can answer only these questions of the observation. */
 const OF_SIMULATED = pickQuestions('now', 'installation', 'conf', 'key', 'addresses', 'tree-conf');
 
-/** `ignoresOperation`: the running operation excuses no fault. A repair checks its own result this way. */
-export async function checkCluster(fleet: Fleet, clusterId: string, ignoresOperation = false): Promise<ClusterCheckup> {
+export async function checkCluster(
+  fleet: Fleet,
+  clusterId: string,
+  { ignoresOperation, measuresAll }: CheckupOptions = {},
+): Promise<ClusterCheckup> {
+  if (measuresAll) await measureAll(fleet, clusterId);
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
     before.members.map(async (member) => {
@@ -36,6 +42,12 @@ export async function checkCluster(fleet: Fleet, clusterId: string, ignoresOpera
   const checkup = checkUp({ ...fleet.observed(clusterId), ...(ignoresOperation && { operation: null }) }, asked);
   const live = [...members.flatMap((member) => member.findings ?? []), ...findings];
   return sanitized({ ...checkup, news: listNews(checkup, live), atMs: Date.now() });
+}
+
+/** A host that does not finish in time keeps its former measurements, whose age the checks show. */
+async function measureAll(fleet: Fleet, clusterId: string): Promise<void> {
+  const watchers = fleet.reachableMembers(clusterId).flatMap(({ watcher }) => watcher ?? []);
+  await withinOr(Promise.allSettled(watchers.map((watcher) => watcher.inspectAll(true))), MEASURE_MS, []);
 }
 
 async function examine(

@@ -5,7 +5,6 @@ import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts'
 import { messageOf } from '../../../agent/core/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
 import { changesNodes } from '../operations.ts';
-import { listDismissibleEvents, withoutDismissed } from './dismissed-warnings.ts';
 
 /** One change of the cluster brings several reports, so the check-up waits until they have ceased. */
 const SETTLE_MS = 2_000;
@@ -21,12 +20,19 @@ const FIRST_REPEAT_MS = 20_000;
 /** The files of /etc/pve that a check-up reads, and the log of tasks, which has the changes made by commands. */
 const EXAMINED_PATH = /\.(cfg|conf|fw)$|^ringmaster\/tasks\//;
 
+export interface CheckupOptions {
+  /** The running operation excuses no fault. A repair checks its own result this way. */
+  readonly ignoresOperation?: true;
+  /** It also repeats the measurements that have a schedule of their own, such as the logins between the nodes. */
+  readonly measuresAll?: true;
+}
+
 export interface CheckupPorts {
   clusters(): readonly ClusterState[];
   operations(): readonly Pick<OperationView, 'clusterId' | 'endedMs' | 'guests' | 'kind' | 'state'>[];
   /** A page or the tray shows the verdict. */
   isShown(): boolean;
-  examine(clusterId: string, ignoresOperation: boolean): Promise<ClusterCheckup>;
+  examine(clusterId: string, options: CheckupOptions): Promise<ClusterCheckup>;
   /** Null for a cluster that cannot have HA, and for one without our agent, whose assessment has its HA. */
   haState(clusterId: string): Promise<HaView | null>;
   /** Stores the findings in the cluster, for its commands. Never rejects. */
@@ -39,6 +45,8 @@ interface Entry {
   last: ClusterCheckup | null;
   error: string | null;
   running: Promise<ClusterCheckup> | null;
+  /** Of the one that runs. */
+  measuresAll?: boolean;
   /** The state of the cluster when the last check-up began, and when it was last looked at. */
   examined: string | null;
   seen: string;
@@ -59,8 +67,6 @@ const listHaActivity = ({ adopted, topology: { nodes, pause, stopped } }: Cluste
 export class Checkups {
   readonly #ports: CheckupPorts;
   readonly #entries = new Map<string, Entry>();
-  /** It outlasts the entries, which end when the app loses sight of a cluster. */
-  readonly #dismissed = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
   #dueMs = Infinity;
   #isClosed = false;
@@ -89,18 +95,11 @@ export class Checkups {
   }
 
   /** A check-up that begins now, or after the one that runs: that one may have missed what the caller has just done. */
-  async run(clusterId: string, ignoresOperation = false): Promise<ClusterCheckup> {
+  async run(clusterId: string, options: CheckupOptions = {}): Promise<ClusterCheckup> {
     const entry = this.#entryOf(clusterId);
     await entry.running?.catch(() => null);
-    return entry.running ?? this.#start(this.#cluster(clusterId), entry, true, ignoresOperation);
-  }
-
-  dismissPauses(clusterId: string): void {
-    const entry = this.#entryOf(this.#cluster(clusterId).id);
-    if (entry.last === null) return;
-    for (const event of listDismissibleEvents(entry.last)) this.#dismissed.add(event);
-    entry.last = withoutDismissed(entry.last, this.#dismissed);
-    this.#ports.changed();
+    if (options.measuresAll && entry.running !== null && !entry.measuresAll) return this.run(clusterId, options);
+    return entry.running ?? this.#start(this.#cluster(clusterId), entry, true, options);
   }
 
   close(): void {
@@ -175,7 +174,7 @@ export class Checkups {
     }
   }
 
-  #start(cluster: ClusterState, entry: Entry, isAsked: boolean, ignoresOperation = false): Promise<ClusterCheckup> {
+  #start(cluster: ClusterState, entry: Entry, isAsked: boolean, options: CheckupOptions = {}): Promise<ClusterCheckup> {
     const state = this.#fingerprint(cluster, entry);
     const begunMs = performance.now();
     const end = (hasFault: boolean): void => {
@@ -188,7 +187,7 @@ export class Checkups {
     };
     const work = async (): Promise<ClusterCheckup> => {
       try {
-        const checkup = withoutDismissed(await this.#examine(cluster.id, ignoresOperation), this.#dismissed);
+        const checkup = await this.#examine(cluster.id, options);
         const after = this.#cluster(cluster.id);
         // It may have seen a change on some nodes and not yet on others.
         if (!isAsked && (this.#isChanging(after) || after.configVersion !== cluster.configVersion)) return checkup;
@@ -202,6 +201,7 @@ export class Checkups {
         throw error;
       }
     };
+    entry.measuresAll = options.measuresAll === true;
     entry.running = work().finally(() => {
       entry.running = null;
       this.#ports.changed();
@@ -210,8 +210,8 @@ export class Checkups {
     return entry.running;
   }
 
-  async #examine(clusterId: string, ignoresOperation: boolean): Promise<ClusterCheckup> {
-    const checkup = await this.#ports.examine(clusterId, ignoresOperation);
+  async #examine(clusterId: string, options: CheckupOptions): Promise<ClusterCheckup> {
+    const checkup = await this.#ports.examine(clusterId, options);
     const { facts, name } = this.#cluster(clusterId);
     // A /etc/pve that hangs or has no quorum would hold the question up, and HA does nothing then.
     if (!facts.quorum.quorate || checkup.findings.some(({ id }) => id === 'tree-hangs')) return checkup;

@@ -2,6 +2,7 @@
 import type { AppView } from '../claims.ts';
 import { AUTHKEY, CONF, NODES, SHARED_CONF } from '../cluster.ts';
 import { WRITE_FILE } from './ledger.ts';
+import { isCalledHealthy } from '../../called-healthy.ts';
 
 /** Each write is a new file of the ledger. `pvecm` takes much processor time, so only a node of a complete cluster runs it. */
 export const READ_NODE = String.raw`${WRITE_FILE}
@@ -95,7 +96,7 @@ export function findMistakes(
     const problems = [...findProblems(sources), ...when(isEmptied, '/etc/pve has lost its files')];
     const failed = sources.filter(({ isWritable }) => !isWritable).map(({ name }) => name);
     return [
-      ...when(health.label === 'Healthy' && problems.length > 0, `called Healthy, but ${problems.join(', ')}`),
+      ...when(isCalledHealthy({ health }) && problems.length > 0, `called Healthy, but ${problems.join(', ')}`),
       ...when(
         writability === 'writable' && nodes.every(({ isWritable }) => !isWritable),
         'called writable, but every write fails',

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
+import { listStatusErrors } from '../../called-healthy.ts';
 import { listFalseClaims, listPairs, nameFaults, Truth, type DemoFault } from '../../fault-pairs/oracle.ts';
 import { DemoApp } from '../serve-demo.ts';
 
@@ -70,7 +71,7 @@ for (const [kind, nodes, pairs] of [
         await provoke(faults);
         const listWrong = (): string[] => listFalseClaims(new Truth(nodes, faults), cluster(), kind === 'proxmox');
         await until(() => listWrong().length === 0, SETTLE_MS, 200);
-        assert.deepEqual(listWrong(), [], cluster().health.headline);
+        assert.deepEqual([...listWrong(), ...listStatusErrors(cluster())], [], cluster().health.headline);
 
         const former = cluster();
         await repair();

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
+import { isPresentFault } from '../../called-healthy.ts';
 import { ProceduresOnPve } from '../adopted/proxmox/procedures-on-pve.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 
@@ -14,7 +15,7 @@ const SLOW_MS = 300_000;
 export function describeProxmoxChecks(): void {
   describe('the six checks on Proxmox VE', { skip: whyNoHosts() }, () => {
     let on: ProceduresOnPve;
-    const listFaults = (): Finding[] => on.cluster.findings.filter(({ severity }) => severity !== 'info');
+    const listFaults = (): Finding[] => on.cluster.findings.filter(isPresentFault);
     const answerOf = (id: CheckId) => on.cluster.health.checks.find((check) => check.id === id);
     const describeState = (): string =>
       JSON.stringify(

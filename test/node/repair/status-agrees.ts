@@ -3,15 +3,17 @@ import { isRepairable } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ReviewedRepair } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
+import { isCalledHealthy } from '../../called-healthy.ts';
 
 /** The status may lag behind a plan: the app notices a failed redundant link only at its next poll. */
 const CATCH_UP_MS = 30_000;
 
 function compare(app: HostApp, clusterId: string, { blockers, causes }: ReviewedRepair): string | null {
-  const { findings = [], health } = app.snapshot().clusters.find(({ id }) => id === clusterId) ?? {};
+  const cluster = app.snapshot().clusters.find(({ id }) => id === clusterId);
   const [cause] = causes;
-  if (cause !== undefined) return health?.level === 'good' ? `Healthy, but the repair says: ${cause.title}` : null;
-  const error = findings.find((found) => found.severity === 'error' && isRepairable(found));
+  if (cause !== undefined)
+    return cluster && isCalledHealthy(cluster) ? `Healthy, but the repair says: ${cause.title}` : null;
+  const error = cluster?.findings.find((found) => found.severity === 'error' && isRepairable(found));
   return error === undefined || blockers.length > 0 ? null : `Nothing to repair, but: ${error.message}`;
 }
 

@@ -18,6 +18,7 @@ function open({ mock }: TestContext) {
     news: [] as Finding[],
     isShown: true,
     runs: 0,
+    completeRuns: 0,
     kept: 0,
     fails: false,
   };
@@ -25,8 +26,9 @@ function open({ mock }: TestContext) {
     clusters: () => [world.cluster],
     operations: () => [],
     isShown: () => world.isShown,
-    examine: async () => {
+    examine: async (_, { measuresAll }) => {
       world.runs += 1;
+      if (measuresAll) world.completeRuns += 1;
       if (world.fails) throw new Error('it broke');
       return inventedCheckup(world.cluster, world.news);
     },
@@ -69,24 +71,11 @@ test('it runs again within seconds when Pacemaker has started or stopped a resou
   assert.equal(world.runs, 2);
 });
 
-test('a dismissed warning about a pause stays a note, until the engine pauses again', async (context) => {
-  const { checkups, pass, state, world } = open(context);
-  const reportPauses = (...times: string[]): Finding[] => [
-    finding('token-short', 'warning', 'The engine was paused.', {
-      evidence: times.map((text) => ({ node: 'pve1', text })),
-    }),
-  ];
-  const rate = (): unknown[] => [state().last?.verdict, state().last?.news[0]?.severity];
-  world.news = reportPauses('10:00');
-  await pass(10);
-  assert.deepEqual(rate(), ['warning', 'warning']);
-  checkups.dismissPauses(world.cluster.id);
-  assert.deepEqual(rate(), ['healthy', 'info']);
-  await checkups.run(world.cluster.id);
-  assert.deepEqual(rate(), ['healthy', 'info']);
-  world.news = reportPauses('10:00', '11:00');
-  await checkups.run(world.cluster.id);
-  assert.deepEqual(rate(), ['warning', 'warning']);
+test('a request to measure everything is not answered by a lighter check-up', async (context) => {
+  const { checkups, world } = open(context);
+  const { id } = world.cluster;
+  await Promise.all([checkups.run(id), ...[1, 2].map(() => checkups.run(id, { measuresAll: true }))]);
+  assert.deepEqual([world.runs, world.completeRuns], [2, 1]);
 });
 
 test('it waits while nobody looks, and for the end of a change', async (context) => {

@@ -10,6 +10,7 @@ import { SimulatedCluster } from '../../../electron/demo/proxmox/cluster.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { emptyClusters } from '../../../electron/host/fleet/clusters.ts';
 import { hostReportOf } from '../../../electron/host/fleet/host-report.ts';
+import { listStatusErrors } from '../../called-healthy.ts';
 import { listFalseClaims, listPairs, nameFaults, Truth, type DemoFault } from '../../fault-pairs/oracle.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
@@ -39,6 +40,7 @@ function watchModel(edit: (observation: Observation) => Observation = (observati
     // The app holds a worse view back for a second while the nodes contradict each other.
     const [cluster, ...others] = fleet.update(reports, hosts, model.nowMs + 1000);
     assert.ok(cluster !== undefined && others.length === 0, 'the hosts are one cluster');
+    assert.deepEqual(listStatusErrors(cluster), []);
     return cluster;
   }
   function provoke(fault: DemoFault): void {
@@ -132,4 +134,22 @@ test('the last node is told that only quorum averts its reset, and when forcing 
   assert.deepEqual(coming?.resets, ['pve3']);
   assert.match(coming.remedy?.text ?? '', /force quorum if you are sure that they are powered off/);
   assert.match(coming.remedy?.doNot ?? '', /^Do not force quorum if pve1 and pve2 may still be running/);
+});
+
+test('with two of three nodes in maintenance mode, the status says that nothing can fail over', () => {
+  const { model, observe } = watchModel();
+  for (const name of ['pve2', 'pve3']) model.server(name).isInMaintenance = true;
+  const { checks, label, level } = observe(30).health;
+  assert.equal(checks.find(({ id }) => id === 'recovery')?.answer, 'no');
+  assert.equal(level, 'notice', label);
+});
+
+test('a node that its watchdog has reset keeps the status amber after it has rejoined', () => {
+  const { model, observe, provoke } = watchModel();
+  provoke({ kind: 'isolation', node: 'pve3' });
+  assert.ok(observe(70).findings.every(({ id }) => id !== 'node-fenced'));
+  model.server('pve3').isIsolated = false;
+  observe(10);
+  const { isSound, label, level } = observe(60).health;
+  assert.deepEqual([level, label, isSound], ['notice', 'pve3 was reset', true]);
 });

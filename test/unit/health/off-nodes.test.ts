@@ -5,6 +5,7 @@ import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { ClusterState, ConnectionState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
+import { listStatusErrors } from '../../called-healthy.ts';
 import { facts, NAMES, pacemaker, partition, recorded, reportOf, said, STOPPED } from '../adopted/recorded-cluster.ts';
 import { addressOf, haFiles, manager, read } from './proxmox-scenes.ts';
 
@@ -100,4 +101,11 @@ test('a guest that HA of Proxmox VE has on the node is an alarm, unless it is me
   for (const state of ['started', 'freeze', 'recovery', 'stopped'])
     assertAlarm(withGuest(state), /vm:100 is still assigned to db3/);
   assert.equal(withGuest('stopped', 'disabled').members[2]?.offMark?.isOff, true);
+});
+
+test('with a node off on purpose, a guest that cannot fail over keeps the status amber, without an alarm', () => {
+  const cluster = see(read((name) => ringOf([1, 2], name)).slice(0, 2));
+  const { isSound, label, level } = cluster.health;
+  assert.deepEqual([level, label, isSound], ['notice', 'No failover for vm:100', true]);
+  assert.deepEqual(listStatusErrors(cluster), []);
 });

@@ -16,6 +16,7 @@ import { seeded } from '../../../electron/simulator/chance.ts';
 import { listLiveStates } from '../../../renderer/diagram/live-state.ts';
 import { listRecordings, viewOfPhase } from '../../broken-states/recorded-views.ts';
 import type { Phase } from '../../broken-states/recording.ts';
+import { listStatusErrors } from '../../called-healthy.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 
 const RECORDED = (['pcs', 'proxmox'] as const).flatMap((type) =>
@@ -183,4 +184,12 @@ test('no check is green while one of its findings is an alarm, and the panel is 
       `${id}: ${headline} ${states.join()}`,
     );
   }
+});
+
+test('the status is never better than the worst of the six checks', () => {
+  const restored = (['pcs', 'proxmox'] as const)
+    .flatMap(listRecordings)
+    .flatMap(({ id, restored: phase }) => [viewOfPhase(phase) ?? []].flat().map((cluster) => ({ id, cluster })));
+  assert.ok(restored.length > 100);
+  for (const { cluster, id } of [...ALL, ...restored]) assert.deepEqual(listStatusErrors(cluster), [], id);
 });

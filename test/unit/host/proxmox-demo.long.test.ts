@@ -28,7 +28,8 @@ after(() => {
 });
 
 const cluster = (): ClusterView => app.snapshot().clusters[0] ?? assert.fail('there is no cluster');
-const listFindings = (): string[] => cluster().findings.map(({ message }) => message);
+const listFindings = (): string[] =>
+  cluster().findings.flatMap(({ id, message }) => (id === 'node-fenced' ? [] : message));
 const listOnline = (): string[] => cluster().members.flatMap(({ name, state }) => (state === 'member' ? name : []));
 const waitFor = async (what: string, look: () => boolean | Promise<boolean>): Promise<void> =>
   assert.ok(await until(look, 60_000, 100), `${what}: ${listFindings().join(' ')}`);

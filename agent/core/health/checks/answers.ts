@@ -13,6 +13,8 @@ export interface CheckResult {
   readonly subjects: readonly string[];
   /** A sentence, such as the reason why a workload is off, or the node that would take it over. */
   readonly message?: string;
+  /** The time of the oldest evidence for a "yes", by the observer's clock. Missing while that is current (evidence-age.ts). */
+  readonly measuredMs?: number;
   /** Every "no" has one. */
   readonly finding?: Finding;
   /** The first sentence of the finding that explains this one. */

@@ -43,9 +43,10 @@ const LOGIN_FAILED: Fault = {
 
 export const MANAGEMENT_FAULTS = [WRONG_ADDRESS, LOGIN_FAILED];
 
-type Login = PeerLogin & { readonly from: string };
+/** `isUnconfirmed`: it has failed once, and will soon be tested again. */
+type Login = PeerLogin & { readonly from: string; readonly isUnconfirmed: boolean };
 
-/** A failure counts only if it has lasted, and if it is newer than the last change of the members. */
+/** A failure counts only if it is newer than the last change of the members. */
 function listLogins(facts: Facts): Login[] {
   const works = ({ faults, state }: Facts['nodes'][number]): boolean => state === 'member' && faults.length === 0;
   return listLiveNodes(facts)
@@ -53,13 +54,13 @@ function listLogins(facts: Facts): Login[] {
     .flatMap(({ name: from, observation: host }) => {
       const { peerLogins, pmxcfsView } = host;
       const isCurrent = pmxcfsView?.state === 'known' && pmxcfsView.sinceMs <= (peerLogins?.atMs ?? 0);
-      const isSure = isCurrent && settledValueOf(peerLogins, 10) !== null && !isBooting(host);
+      const isSure = settledValueOf(peerLogins, 10) !== null && !isBooting(host);
       return (valueOf(peerLogins) ?? [])
         .filter(
           ({ error, node }) =>
-            (error === null || isSure) && facts.nodes.some((peer) => peer.name === node && works(peer)),
+            (error === null || isCurrent) && facts.nodes.some((peer) => peer.name === node && works(peer)),
         )
-        .map((login) => ({ ...login, from }));
+        .map((login) => ({ ...login, from, isUnconfirmed: login.error !== null && !isSure }));
     });
 }
 
@@ -139,11 +140,17 @@ export const probeManagement: Probe = (facts) => {
   if (!cluster.hasFiles) return [];
   if (nodes.length < 2) return answerFor('management', 'off', namesOf(nodes), 'The cluster has no other node.');
   const logins = listLogins(facts);
-  const reached = nodes.filter(({ name }) => logins.some(({ error, node }) => node === name && error === null));
+  const doubted = nodes.filter(({ name }) => logins.some(({ isUnconfirmed, node }) => node === name && isUnconfirmed));
+  const others = nodes.filter((node) => !doubted.includes(node));
+  const reached = others.filter(({ name }) => logins.some(({ error, node }) => node === name && error === null));
   return [
     ...checkAddresses(facts),
-    ...checkLogins(logins, facts),
+    ...checkLogins(
+      logins.filter(({ isUnconfirmed }) => !isUnconfirmed),
+      facts,
+    ),
     ...answerFor('management', 'yes', namesOf(reached), 'Another node has logged in by SSH.'),
-    ...answerFor('management', 'unknown', namesOf(nodes.filter((node) => !reached.includes(node)))),
+    ...answerFor('management', 'unknown', namesOf(doubted), 'A login by SSH has failed, and will be tested again.'),
+    ...answerFor('management', 'unknown', namesOf(others.filter((node) => !reached.includes(node)))),
   ];
 };

@@ -17,6 +17,7 @@ import { probePcsd } from './pcsd.ts';
 import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
 import { deferAdvice } from './defer-advice.ts';
+import { withEvidenceAges } from './evidence-age.ts';
 import { joinAbsences } from './absent-nodes.ts';
 import { probeQuorum } from './quorum.ts';
 import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './answers.ts';
@@ -55,7 +56,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   const isListed = (candidate: Finding): boolean =>
     !candidate.isFromNode && (!isInHeadline(candidate) || candidate.effects !== undefined);
   return {
-    checks: buildChecks(answers, explained),
+    checks: buildChecks(withEvidenceAges(answers, facts), explained),
     findings: worstFirst(explained.filter(isListed)),
     allFindings: explained,
   };

@@ -12,6 +12,7 @@ import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
+import type { Acknowledgement } from '../past-events.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import { findContest } from './contest.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
@@ -43,6 +44,8 @@ export interface ClusterOperation {
   readonly operationEffects?: readonly ChangeEffect[];
   /** The nodes that the administrator has marked as off on purpose, of any cluster. */
   readonly offMarks?: readonly MarkedNode[];
+  /** The past events of this cluster that the administrator has acknowledged. */
+  readonly acknowledged?: readonly Acknowledgement[];
 }
 
 export interface ObservedCluster<Host extends ObservedHost> extends ClusterOperation {
@@ -114,6 +117,7 @@ export function assessCluster<Host extends ObservedHost>(
       ...(operation === null ? [] : [{ title: operation, effects: operationEffects, nodes: null }]),
       ...listReportedChanges(nodes),
     ],
+    acknowledged: observed.acknowledged ?? [],
     shownBefore,
   };
   const { allFindings, checks, findings } = runChecks(facts);

@@ -5,6 +5,7 @@ import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
 import type { EngineState, MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
+import type { Acknowledgement } from '../past-events.ts';
 import type { Contest } from './contest.ts';
 import type { KilledGuests } from './killed-guests.ts';
 import type { NodeStatus } from './node-state.ts';
@@ -142,6 +143,7 @@ export interface Facts {
   readonly hasHostList: boolean;
   /** The changes that the app, our agents or the rollback timers are making. */
   readonly changes: readonly RunningChange[];
+  readonly acknowledged: readonly Acknowledgement[];
   /** The findings of the last assessment. A command has none. */
   readonly shownBefore: readonly Pick<Finding, 'fault' | 'id' | 'nodes' | 'subjects'>[];
 }

@@ -11,6 +11,7 @@ import type { Finding } from '../finding.ts';
 import { ADDRESS_CHANGE_STUCK } from './address-change.ts';
 import { AGENT_FAULTS } from './agent.ts';
 import { NODE_DELETED } from './deleted-node.ts';
+import { NODE_FENCED } from './fenced-nodes.ts';
 import { NODE_HELD } from './held-nodes.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
@@ -74,6 +75,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...DIAGNOSED_FAULTS,
   ...CABLING_FAULTS,
   SET_ASIDE,
+  NODE_FENCED,
   ...CHANGE_FAULTS,
   ...MISSING_FACT_FAULTS,
   ...SBD_FAULTS,

@@ -2,9 +2,10 @@
 import { bundledTimers, effectiveTimers, parse } from '../../conf/index.ts';
 import { setToken } from '../../conf/token-edit.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
-import type { HostFacts } from '../cluster/facts.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { clockOf, runningKeysOf, runsPacemaker, usesBundledEngine } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
+import { formatEventTime, isAcknowledged } from '../past-events.ts';
 import type { Occurrence } from './fault.ts';
 import { confOf, confTextOf, onDemand, seconds, type Hosts } from './on-demand.ts';
 
@@ -39,7 +40,7 @@ function adviseToken(hosts: Hosts, token: number): string | null {
   return `If such pauses cannot be avoided, raise ${values} in corosync.conf.${dependents}`;
 }
 
-function findLongPauses(hosts: Hosts): Occurrence | [] {
+function findLongPauses(hosts: Hosts, { acknowledged }: Facts): Occurrence | [] {
   const pauses = hosts
     .flatMap((host) => {
       const { name, observation } = host;
@@ -50,7 +51,10 @@ function findLongPauses(hosts: Hosts): Occurrence | [] {
         atMs,
         ms,
         token,
-        counts: ms >= token && clockOf(observation) - atMs < DAY_MS,
+        counts:
+          ms >= token &&
+          clockOf(observation) - atMs < DAY_MS &&
+          !isAcknowledged(acknowledged, 'token-short', { node: name, atMs }),
       }));
     })
     .filter(({ ms, token }) => ms >= token * CLOSE)
@@ -64,9 +68,10 @@ function findLongPauses(hosts: Hosts): Occurrence | [] {
     detail: 'A node drops out of the cluster if it pauses for longer than the timeout.',
     severity: counts ? 'warning' : 'info',
     nodes: [...new Set(pauses.map((pause) => pause.name))],
+    ...(counts && { events: pauses.flatMap((pause) => (pause.counts ? { node: pause.name, atMs: pause.atMs } : [])) }),
     evidence: pauses.map((pause) => ({
       node: pause.name,
-      text: `The cluster engine was paused for ${pause.ms} ms, until ${new Date(pause.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
+      text: `The cluster engine was paused for ${pause.ms} ms, until ${formatEventTime(pause.atMs)}.`,
     })),
     remedy: {
       text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise ?? 'A token timeout long enough to cover such a pause would be impractical.'}`,
@@ -111,7 +116,7 @@ export const TOKEN_FAULTS = onDemand(TOKEN, {
     explanation:
       'Corosync or the Ringmaster agent’s bundled engine has stalled for about as long as the token timeout, or longer.',
     fixSummary:
-      'Find out what stalled the node, such as a backup, swapping or a snapshot. If you cannot avoid it, [raise the token timeout](guides/token-timeout.md). The warning lasts for a day, unless you click *Dismiss*.',
+      'Find out what stalled the node, such as a backup, swapping or a snapshot. If you cannot avoid it, [raise the token timeout](guides/token-timeout.md). The warning lasts for a day, unless you click *Acknowledge*.',
     find: findLongPauses,
   },
 });

@@ -9,6 +9,18 @@ import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { SshServer } from '../../tool-output/ssh-server.ts';
 import type { GuestMeans, HaRules, Ties } from './ha-rules.ts';
 
+/** What the HA services of Proxmox VE have logged on one node. All times are milliseconds since 1970. */
+export interface ResetLog {
+  /** The time of the oldest entry of the journal. One that is not persistent begins at the last boot. */
+  readonly beginMs: number;
+  /** The resets of this node by its watchdog, each with the last line before it. */
+  readonly resets: readonly { readonly atMs: number; readonly line: string }[];
+  /** The orderly shutdowns and reboots of this node. */
+  readonly shutdownsMs: readonly number[];
+  /** The nodes that this node has fenced as the HA manager. It also fences a node that was shut down with HA guests. */
+  readonly fencings: readonly { readonly node: string; readonly atMs: number }[];
+}
+
 export interface OutcomeValues {
   readonly pmxcfsView: PmxcfsView;
   /** The IDs of the nodes whose pmxcfs runs, but has left the group that replicates the files. */
@@ -28,6 +40,7 @@ export interface OutcomeValues {
   readonly guestOwners: Readonly<Record<string, string>>;
   /** By the ID of a guest in the error state of HA. It is collected only once there is such a guest. */
   readonly failedTasks: Readonly<Record<string, FailedTask>>;
+  readonly resetLog: ResetLog;
   readonly transfers: Transfers;
   readonly peerLogins: readonly PeerLogin[];
   readonly sshServer: SshServer;

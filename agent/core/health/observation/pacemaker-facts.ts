@@ -50,6 +50,8 @@ export interface StatusDetails {
   readonly confirmedByHand?: readonly string[];
   /** The last fencing of each offline node, if a device has carried it out. The node may have returned and stopped since. */
   readonly fenced?: readonly { readonly node: string; readonly atMs: number }[];
+  /** Every fencing in the history that a device or a watchdog has carried out, the newest first. */
+  readonly fencings?: readonly { readonly node: string; readonly atMs: number }[];
   /** The nodes for which a fencing action is still running. */
   readonly beingFenced?: readonly string[];
   /** stop-all-resources is set. */

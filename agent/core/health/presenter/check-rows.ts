@@ -3,8 +3,9 @@ import { counted } from '../../counted.ts';
 import type { Check } from '../checks/answers.ts';
 import { CHECK_TITLES, type CheckId } from '../finding.ts';
 import type { Verdict } from '../verdict.ts';
+import { verdictTone } from './label.ts';
 import { listNames, nameGuests } from './names.ts';
-import type { Problem } from './problems.ts';
+import { listProblems, type Problem } from './problems.ts';
 import type { ShownCluster } from './shown.ts';
 
 const QUESTIONS: Readonly<Record<CheckId, string>> = {
@@ -23,6 +24,8 @@ interface CheckRow {
   readonly state: 'error' | 'warning' | 'unknown' | 'passed' | 'off';
   /** One or two words; '' for a check that has simply passed. */
   readonly status: string;
+  /** For a check that has passed: the time of its oldest evidence. Null while all of it is current. */
+  readonly measuredMs: number | null;
   readonly problems: readonly Problem[];
   /** One sentence for the closed row; null when it has nothing to add. */
   readonly summary: string | null;
@@ -120,10 +123,33 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
             : id === 'quorum'
               ? describeTolerance(cluster)
               : null;
-    return { id, title, question, state, status, problems, summary, answers: isUnreachable ? [] : listAnswers(check) };
+    const times = [...check.results.map(({ measuredMs }) => measuredMs), cluster.asOfMs].flatMap((ms) => ms ?? []);
+    const measuredMs = state === 'passed' && times.length > 0 ? Math.min(...times) : null;
+    return {
+      id,
+      title,
+      question,
+      state,
+      status,
+      measuredMs,
+      problems,
+      summary,
+      answers: isUnreachable ? [] : listAnswers(check),
+    };
   });
   // Neighbors that are unknown for one reason give it once.
   return rows.map((row, index) =>
     row.state === 'unknown' && row.summary === rows[index - 1]?.summary ? { ...row, summary: null } : row,
   );
+}
+
+/** The label and its color. A cluster without any fault is green only if no check is unknown. */
+export function describeStatus(cluster: ShownCluster): { label: string; tone: Problem['tone'] | 'good' } {
+  const { health } = cluster;
+  const isUnverified =
+    health.level === 'good' &&
+    listCheckRows(cluster, listProblems(cluster), null).some(({ state }) => state === 'unknown');
+  return isUnverified
+    ? { label: 'Partly verified', tone: 'quiet' }
+    : { label: health.label, tone: verdictTone(health) };
 }

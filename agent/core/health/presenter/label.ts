@@ -18,8 +18,8 @@ interface Rated {
   readonly answered: readonly Finding[];
   /** Those of them that the state of the nodes does not explain, the most harmful first. */
   readonly faults: readonly Finding[];
-  /** The number of warnings with which the checks still pass. */
-  readonly warnings: number;
+  /** The errors and warnings that no other finding explains, the most harmful first. */
+  readonly warnings: readonly Finding[];
   /** The number of workloads that are down. */
   readonly down: number;
   readonly willReset: boolean;
@@ -28,9 +28,12 @@ interface Rated {
 interface Status {
   readonly level: Level;
   readonly label: string;
-  /** No check has failed, and no fault keeps one from being answered. There may be warnings. */
   readonly isSound: boolean;
+  /** A sentence that says why a sound cluster is not called healthy. */
+  readonly reservation?: string;
 }
+
+const summarize = ({ check = 'recovery', summary }: Finding): string => summary ?? LABELS[check];
 
 function rateTrouble({ answered, down, faults, membership, willReset }: Rated): Omit<Status, 'isSound'> | null {
   const { fault, label, level } = membership;
@@ -48,15 +51,20 @@ function rateTrouble({ answered, down, faults, membership, willReset }: Rated): 
   }
   if (level === 'notice') return { level, label };
   if (down > 1) return { level: 'notice', label: `${down} workloads are not running` };
-  return worst === undefined ? null : { level: 'notice', label: worst.summary ?? LABELS[worst.check ?? 'recovery'] };
+  return worst === undefined ? null : { level: 'notice', label: summarize(worst) };
 }
 
+/** The status is never better than the worst of the six checks, even where the membership has nothing to report. */
 export function rateStatus(rated: Rated): Status {
   const trouble = rateTrouble(rated);
   if (trouble !== null) return { ...trouble, isSound: false };
-  return rated.warnings === 0
-    ? { level: 'good', label: rated.membership.label, isSound: true }
-    : { level: 'notice', label: counted(rated.warnings, 'warning'), isSound: true };
+  const { answered, membership, warnings } = rated;
+  const lone = warnings.length === 1 ? warnings.find(({ fault }) => fault === 'node-fenced') : undefined;
+  const named = answered[0] ?? lone;
+  if (named !== undefined) return { level: 'notice', label: summarize(named), isSound: true, reservation: named.lead };
+  if (warnings.length === 0) return { level: 'good', label: membership.label, isSound: true };
+  const label = counted(warnings.length, 'warning');
+  return { level: 'notice', label, isSound: true, reservation: `The cluster has ${label}.` };
 }
 
 export function verdictTone(verdict: {

@@ -16,6 +16,8 @@ export interface AssessedCluster {
 /** With the guests that the page has asked for. They add names and effects, and never change a state. */
 export interface ShownCluster extends AssessedCluster {
   readonly guests?: readonly KnownGuest[];
+  /** The time of the last answer, while the nodes are slow to respond. */
+  readonly asOfMs?: number | null;
   /** A sentence from each node whose guests wait for quorum to start. */
   readonly guestsWaiting?: readonly string[];
 }

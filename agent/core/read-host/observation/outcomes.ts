@@ -26,6 +26,7 @@ import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts
 import type { ScheduledQuestion } from './pacemaker-questions.ts';
 import { HA_TIES_SHELL, readGuestMeans, readHaTies } from './proxmox-needs.ts';
 import { HA_RULES_SHELL, readHaRuleFiles } from './proxmox-rules.ts';
+import { isResetLogDue, readResetLog, RESET_LOG_SHELL } from './reset-log.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */
@@ -152,6 +153,7 @@ export const OUTCOME_QUESTIONS = [
     needs: 'proxmox',
     isDue: isMigrationLogDue,
   },
+  { ...COSTLY, name: 'reset-log', command: RESET_LOG_SHELL, after: [], needs: 'proxmox', isDue: isResetLogDue },
 ] as const;
 
 const listStarts = (status: string): string[] =>
@@ -185,6 +187,7 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     sshServer: read('ssh-server', readSshServer),
     hostNames: read('host-names', readHostNames),
     unitLogs: read('unit-log', readUnitLogs),
+    resetLog: read('reset-log', readResetLog),
     failedTasks: read('failed-task-log', readFailedTasks),
   };
 }

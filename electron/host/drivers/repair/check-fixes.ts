@@ -117,7 +117,10 @@ export async function waitForFixes(
     let failures: string[];
     try {
       const assessment = await assessAgain(fleet, clusterId, isComplete ? chooseDepth(targets) : 'settled');
-      const fresh = { assessment, checkup: awaited.needsCheckup ? await checkups.run(clusterId, true) : null };
+      const fresh = {
+        assessment,
+        checkup: awaited.needsCheckup ? await checkups.run(clusterId, { ignoresOperation: true }) : null,
+      };
       const isExcused = awaited.isPartial && waitedMs >= PARTIAL_MS;
       failures = describe(
         fresh,

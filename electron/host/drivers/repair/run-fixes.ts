@@ -55,7 +55,7 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   async function readFindings(found: Finding): Promise<readonly Finding[]> {
     if (confirmsFencing(found)) return run.probeAgain();
     const assessment = await assessAgain(context.fleet, clusterId, 'settled');
-    const checkup = isLive(found) ? null : await context.checkups.run(clusterId, true);
+    const checkup = isLive(found) ? null : await context.checkups.run(clusterId, { ignoresOperation: true });
     return listFreshFindings({ assessment, checkup });
   }
 

@@ -98,7 +98,7 @@ async function verifyPlan(context: DriverContext, clusterId: string, request: Re
   let { evidence, plan } = urgent?.plan.id === planId ? urgent : await planAgain();
   // A finding of the last health check may be minutes old.
   if (!listSelected(plan).every((found) => isLiveFinding(found, evidence))) {
-    await context.checkups.run(clusterId, true);
+    await context.checkups.run(clusterId, { ignoresOperation: true });
     ({ evidence, plan } = await planAgain());
   }
   if (plan.blockers.length > 0) throw new Error(`${plan.blockers.join(' ')} Nothing was changed.`);

@@ -104,7 +104,10 @@ class Lrm(Daemon):
                 self.queue_work(sid, None, 'request_stop')
         if self.mode != 'maintenance':
             self.mode = 'shutdown' if 'shutdown.target' in jobs and 'reboot.target' not in jobs else 'restart'
-        log(f'got shutdown request, mode {self.mode}')
+        if 'shutdown.target' not in jobs:
+            log('restart LRM, freeze all services')
+        else:
+            log('reboot LRM, stop and freeze all services' if 'reboot.target' in jobs else 'shutdown LRM, stop all services')
         self.report()
 
     def queue_work(self, sid, *request):

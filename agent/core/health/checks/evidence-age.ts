@@ -1,0 +1,46 @@
+/** A check passes only on fresh evidence. Pure. */
+import type { Facts } from '../cluster/facts.ts';
+import { listLiveNodes } from '../cluster/live-nodes.ts';
+import type { CheckId } from '../finding.ts';
+import type { FactName } from '../observation/observation.ts';
+import type { CheckResult } from './answers.ts';
+
+/**
+ * The facts that can change without a sign, so that they are as old as their last reading. The others are as old as the shell's last
+ * look at the signs, which is the time of `clock`. Beside our agent, that shell may stall while the agent still reports the quorum.
+ */
+const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
+  quorum: [],
+  configuration: ['clock'],
+  workloads: ['clock'],
+  recovery: ['clock'],
+  management: ['clock', 'peerLogins', 'pcsd'],
+  reboot: ['clock', 'hostNames'],
+};
+
+/** Evidence of this age is current. */
+const CURRENT_MS = 60_000;
+/** The slowest of these measurements is repeated every four minutes. */
+const EXPIRED_MS = 600_000;
+
+/** Gives each "yes" the time of its oldest evidence, and turns it into "unknown" once that has expired. */
+export function withEvidenceAges(results: readonly CheckResult[], facts: Facts): CheckResult[] {
+  const live = listLiveNodes(facts);
+  const findOldest = (names: readonly FactName[]) =>
+    live
+      .flatMap(({ name: node, observation }) =>
+        names.flatMap((name) => {
+          const fact = observation[name];
+          return fact?.state === 'known' ? { node, atMs: fact.atMs, ageMs: observation.atMs - fact.atMs } : [];
+        }),
+      )
+      .sort((a, b) => b.ageMs - a.ageMs)[0];
+  const oldest = new Map(Object.entries(MEASURED).map(([check, names]) => [check, findOldest(names)]));
+  return results.map((result) => {
+    const evidence = oldest.get(result.check);
+    if (result.answer !== 'yes' || evidence === undefined || evidence.ageMs < CURRENT_MS) return result;
+    if (evidence.ageMs < EXPIRED_MS) return { ...result, measuredMs: evidence.atMs };
+    const message = `The last measurement on ${evidence.node} is more than ${EXPIRED_MS / 60_000} minutes old.`;
+    return { ...result, answer: 'unknown', message };
+  });
+}

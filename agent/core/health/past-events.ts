@@ -1,0 +1,24 @@
+/** A warning about past events lasts until the administrator acknowledges them. A later event brings it back. Pure. */
+import type { FaultId } from './finding-ids.ts';
+import type { Finding, PastEvent } from './finding.ts';
+
+/** An older event raises no warning. A week covers a weekend on which nobody has looked. */
+export const RECENT_DAYS = 7;
+export const RECENT_MS = RECENT_DAYS * 86_400_000;
+
+/** Each node records a fencing at the moment at which it hears of it. No node boots and is fenced again in this time. */
+const SAME_EVENT_MS = 3000;
+
+export interface Acknowledgement extends PastEvent {
+  /** The entry of the catalogue. A newer release may have stored one that this release lacks. */
+  readonly fault: string;
+}
+
+export const listAcknowledgements = ({ events = [], fault, id }: Finding): Acknowledgement[] =>
+  events.map(({ atMs, node }) => ({ fault: fault ?? id, node, atMs }));
+
+export const isAcknowledged = (known: readonly Acknowledgement[], fault: FaultId, { atMs, node }: PastEvent): boolean =>
+  known.some((event) => event.fault === fault && event.node === node && Math.abs(event.atMs - atMs) < SAME_EVENT_MS);
+
+export const formatEventTime = (atMs: number): string =>
+  `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
