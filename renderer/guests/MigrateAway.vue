@@ -14,7 +14,7 @@ const fleet = useFleet();
 const { busy, error, send } = useRequest(clusterId, () => undefined);
 /** A guest that does not run can wait for the node's return, but not for that of one that leaves. */
 const migrating = computed(() =>
-  (facts.guests ?? []).filter(({ keptBy, runs }) => facts.kind === 'leave' || (runs && keptBy === undefined)),
+  (facts.guests ?? []).filter(({ ha, runs }) => facts.kind === 'leave' || (runs && ha?.fate !== 'moves')),
 );
 const moves = computed(() => spread(migrating.value, facts.rooms).moves);
 const openedMs = Date.now();

@@ -7,14 +7,13 @@ import { linksOf } from '../addresses/choices.ts';
 import Badge from '../ui/Badge.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
-import type { BrokenPair } from '../words/member-links.ts';
 import { count } from '../words/time.ts';
 import FailureEffects from '../may-stop/FailureEffects.vue';
 import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY } from './outcome.ts';
 import { failLink, toggleFailed, togglePart, whatIf } from './what-if.ts';
 
 /** Says what would happen if the chosen parts failed. */
-const { cluster, broken } = defineProps<{ cluster: ClusterView; broken: readonly BrokenPair[] }>();
+const { cluster } = defineProps<{ cluster: ClusterView }>();
 
 const links = computed(() => linksOf(cluster));
 const chosen = computed(() => cluster.members.filter(({ nodeId }) => whatIf.value?.nodeIds.includes(nodeId) === true));
@@ -44,7 +43,7 @@ const hasUnknownSwitches = computed(
     ),
 );
 const outcome = computed(() =>
-  whatIf.value !== null && isFailure(whatIf.value) ? outcomeOf(cluster, broken, whatIf.value) : null,
+  whatIf.value !== null && isFailure(whatIf.value) ? outcomeOf(cluster, whatIf.value) : null,
 );
 const failedIds = computed(() => chosen.value.filter(({ status }) => !status.isOut).map(({ nodeId }) => nodeId));
 </script>

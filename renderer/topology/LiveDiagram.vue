@@ -51,7 +51,7 @@ const health = useHealth();
 
 // Unchanged nodes keep their identity, so that a report renders only what it changes.
 const parts = computed<readonly NodeState[]>((former = []) =>
-  listLiveNodes(cluster, nodes, broken, ghosts, failure).map((live, place) => {
+  listLiveNodes(cluster, nodes, ghosts, failure).map((live, place) => {
     const node = withProblems(live, health.problems, health.marks.nodes);
     const old = former[place];
     return old !== undefined && JSON.stringify(old) === JSON.stringify(node) ? old : node;
@@ -108,13 +108,7 @@ function press(key: string, event: PointerEvent): void {
       @press="press"
     >
       <template #center="{ isFlat }">
-        <RingCentre
-          :cluster="cluster"
-          :broken="broken"
-          :gain="mayJoin ? gain : null"
-          :ghosts="ghosts"
-          :is-flat="isFlat"
-        />
+        <RingCentre :cluster="cluster" :gain="mayJoin ? gain : null" :ghosts="ghosts" :is-flat="isFlat" />
       </template>
       <template #state="{ node, lines }">
         <NodeLines

@@ -9,7 +9,6 @@ import { voteBars } from '../diagram/vote-bars.ts';
 import VoteSummary from '../diagram/VoteSummary.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
-import type { BrokenPair } from '../words/member-links.ts';
 import { count } from '../words/time.ts';
 import { qdeviceWords } from '../words/qdevice-words.ts';
 import { centreWords, partsOf } from './islands.ts';
@@ -17,9 +16,8 @@ import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY } from './outcome.ts
 import { togglePart, whatIf } from './what-if.ts';
 
 /** The votes of a running cluster or of each of its partitions, and its QDevice. */
-const { cluster, broken, gain, ghosts } = defineProps<{
+const { cluster, gain, ghosts } = defineProps<{
   cluster: ClusterView;
-  broken: readonly BrokenPair[];
   /** It takes the place of the present votes while hosts are proposed. */
   gain: Gain | null;
   ghosts: readonly Ghost[];
@@ -42,7 +40,7 @@ const gained = computed(() => {
 /** In What if, the votes are those that would remain. */
 const simulated = computed(() => {
   if (whatIf.value === null || !isFailure(whatIf.value)) return null;
-  const outcome = outcomeOf(cluster, broken, whatIf.value);
+  const outcome = outcomeOf(cluster, whatIf.value);
   const { quorate, votes } = outcome;
   const words = {
     tone: quorate ? 'good' : 'bad',

@@ -317,7 +317,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <RunPanel v-else-if="run !== null && isRunOpen" :key="run.run.id" :cluster="cluster" :view="run" />
           <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
           <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
-          <FailurePanel v-if="whatIf !== null" :cluster="cluster" :broken="broken" />
+          <FailurePanel v-if="whatIf !== null" :cluster="cluster" />
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
           <LinkDetails
             v-else-if="selectedLink !== null"

@@ -33,13 +33,12 @@ const UNCHANGED = { mark: null, votesBefore: null, problem: null } as const;
 export function listLiveNodes(
   cluster: ClusterView,
   facts: readonly NodeFacts[],
-  broken: readonly BrokenPair[],
   ghosts: readonly Ghost[],
   failure: Failure | null,
 ): NodeState[] {
   const { members, topology } = cluster;
   const states = listLiveStates(cluster);
-  const cutOff = failure === null ? [] : outcomeOf(cluster, broken, failure).cutOff;
+  const cutOff = failure === null ? [] : outcomeOf(cluster, failure).cutOff;
   const isLost = findLostPaths(cluster, failure);
   const listed = members.map(
     (

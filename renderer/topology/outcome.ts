@@ -1,7 +1,8 @@
-/** Says what would happen if nodes, a link or hardware failed now. Pure. */
+/** Asks the forecast what would happen if nodes, a link or hardware failed now, and words its answer on quorum. Pure. */
 import { listNames } from '../../agent/core/conf/named-node.ts';
 import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
+import { forecastMembership, nameNodes, type Loss } from '../../agent/core/health/forecast/membership.ts';
 import { describeStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 import {
   isCutBy,
@@ -12,8 +13,6 @@ import {
   switchKey,
   type NodeCabling,
 } from '../../agent/core/health/topology/cabling.ts';
-import type { Votes } from '../../agent/core/quorum/failures.ts';
-import { partAfter } from '../../agent/core/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
 import type { BrokenPair } from '../words/member-links.ts';
@@ -74,32 +73,31 @@ export function findLostPaths(
   return (nodeId, link) => byNode.get(nodeId)?.includes(link) === true;
 }
 
-/** A node gets no vote from a QDevice that it cannot reach. */
-function withoutLostVotes(cluster: ClusterView, parts: readonly string[]): Votes {
-  const { quorum } = cluster.facts;
-  if (quorum.witness === undefined || parts.length === 0) return quorum;
-  const members = quorum.witness.members.map(({ nodeId, votes }) => {
+/** Translates the failed hardware into the ends of links, and the nodes that no longer reach the QDevice. */
+function toLoss(cluster: ClusterView, failure: Failure): Loss {
+  const { link: failedLink, nodeIds, parts } = failure;
+  const isLost = findLostPaths(cluster, failure);
+  const links = linksOf(cluster);
+  const all = cluster.members.map(({ nodeId }) => nodeId);
+  const losesQDevice = (nodeId: number): boolean => {
     const route = findCabling(cluster, nodeId)?.qdevice?.device;
-    const isCut = parts.includes(QDEVICE_KEY) || (route !== undefined && isCutBy(parts, nodeId, route));
-    return { nodeId, votes: votes && !isCut };
-  });
-  return { ...quorum, witness: { ...quorum.witness, members } };
+    return parts.includes(QDEVICE_KEY) || (route !== undefined && isCutBy(parts, nodeId, route));
+  };
+  return {
+    nodeIds,
+    ports: all.flatMap((nodeId) =>
+      links.flatMap((link) => (link === failedLink || isLost(nodeId, link) ? { nodeId, link } : [])),
+    ),
+    withoutQDevice: parts.length === 0 ? [] : all.filter(losesQDevice),
+  };
 }
 
-export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], failure: Failure): Outcome {
-  const { facts, health, members } = cluster;
-  const { link: failedLink, nodeIds, parts } = failure;
-  const ring = members.filter(({ status }) => !status.isOut);
-  const links = linksOf(cluster).filter((link) => link !== failedLink);
-  const isLost = findLostPaths(cluster, failure);
-  const isJoined = (a: number, b: number): boolean => {
-    const down = broken.find(({ nodes: pair }) => pair.includes(a) && pair.includes(b))?.links ?? [];
-    return links.some((link) => !down.includes(link) && !isLost(a, link) && !isLost(b, link));
-  };
-  const left = partAfter(ring, withoutLostVotes(cluster, parts), facts.deciding, { gone: nodeIds, isJoined });
-  const { quorate, votes } = left;
-  const cutOff = ring.map(({ nodeId }) => nodeId).filter((id) => !nodeIds.includes(id) && !left.nodeIds.includes(id));
-  const names = members.filter(({ nodeId }) => cutOff.includes(nodeId)).map(({ name }) => name);
+export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {
+  const { facts, health } = cluster;
+  const { nodeIds } = failure;
+  const left = forecastMembership(facts, toLoss(cluster, failure));
+  const { cutOff, quorate, votes } = left;
+  const names = nameNodes(facts, cutOff);
   const lacksStores = left.lacksStores === true || facts.writeFault?.scope === 'cluster';
   const storeFaults = listStoreFaults(facts.nodes).filter(({ nodeId }) => left.nodeIds.includes(nodeId));
   const stops = [
@@ -141,7 +139,7 @@ function rateHardware(cluster: ClusterView, broken: readonly BrokenPair[]): Surv
     };
   });
   if (nodes.every(({ devices }) => devices.length === 0)) return [];
-  const isFatal = (key: string): boolean => !isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, parts: [key] }));
+  const isFatal = (key: string): boolean => !isTolerated(outcomeOf(cluster, { ...NO_FAILURE, parts: [key] }));
   // A NIC cuts a node off only by taking all of its links, or while another path is down already.
   const weakNic = nodes
     .flatMap(({ devices, name, nics, nodeId }) =>
@@ -201,7 +199,7 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
         : { text, answer: survives === 0 ? 'no' : 'yes', ...(note !== null && { note }) },
     ...links.map((link): Survival => ({
       text: links.length === 1 ? 'The only link' : `Link ${link}`,
-      answer: !isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, link }))
+      answer: !isTolerated(outcomeOf(cluster, { ...NO_FAILURE, link }))
         ? 'no'
         : broken.some((pair) => pair.links.includes(link))
           ? 'down now'

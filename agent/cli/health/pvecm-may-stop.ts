@@ -1,9 +1,13 @@
-/** `pvecm may-stop`: tells whether this node may be switched off now, and what would stop with it. */
+/** `pvecm may-stop`: tells whether some nodes may be switched off now, and what would stop with them. */
 import type { Command } from 'commander';
 import { CEPH_SCRIPT_MS } from '../../core/ceph/script.ts';
 import { nodeNamed } from '../../core/conf/named-node.ts';
 import { answerText, mayStop } from '../../core/may-stop/may-stop.ts';
-import { failureScript, readFailureForecast, shutdownOf } from '../../core/pacemaker/simulate-failure.ts';
+import { describeScene, forecastLoss, reportForecast, toNodeLoss } from '../../core/health/forecast/forecast.ts';
+import { shutdownOf } from '../../core/health/forecast/membership.ts';
+import { assessCluster } from '../../core/health/cluster/assess.ts';
+import type { Facts } from '../../core/health/cluster/facts.ts';
+import { failureScript, readFailureSimulation } from '../../core/pacemaker/simulate-failure.ts';
 import { messageOf } from '../../core/result.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import {
@@ -32,36 +36,41 @@ import { Peers, Unreachable } from '../../node/peers/peers.ts';
 import { measuredByPmxcfs } from '../../core/may-stop/measured.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
+import { readStandby } from '../../node/standby.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { printedAnswer } from './printed-findings.ts';
+import { observeNodes } from './observe-nodes.ts';
 import { ownFacts, ownVerdict } from './own-facts.ts';
 
 export function addMayStopCommand(program: Command, context: PvecmContext): void {
   program
-    .command('may-stop <node>')
-    .description('check whether a node can be shut down safely, and show which guests and services would stop')
+    .command('may-stop <node...>')
+    .description('check whether nodes can be shut down safely, and show which guests and services would stop')
     .addOption(jsonOption)
-    .action(async (wanted: string, options: JsonOption) => {
+    .action(async (wanted: string[], options: JsonOption) => {
       try {
         await pollStores();
         const state = await context.look();
         if (state.status.state.kind !== 'operational') throw downError(state);
-        const found = nodeNamed(state.status.members, wanted);
-        if (!found.ok) throw new Error(found.error);
-        const { name, nodeId } = found.value;
-        const work = await readWork(context.node, state.status, found.value);
-        const said = mayStop(await readStopFacts(context.node, state, found.value, work));
-        answer(
-          options,
-          { node: name ?? `node ${nodeId}`, nodeId, ...printedAnswer(said) },
-          visibleText(answerText(said)),
-        );
+        const stopping = [...new Set(wanted.map((name) => findMember(state.status, name)))];
+        const works = await Promise.all(stopping.map((member) => readWork(context.node, state.status, member)));
+        const said = mayStop(...(await readStopFacts(context.node, state, stopping, works)));
+        const nodes = stopping.map((member) => ({ node: nameOf(member), nodeId: member.nodeId }));
+        answer(options, { ...nodes[0], nodes, ...printedAnswer(said) }, visibleText(answerText(said)));
         if (said.answer === 'no') context.exitCode = 1;
       } catch (error) {
         complain(`pvecm: ${messageOf(error)}\n`);
         context.exitCode = EXIT_USAGE;
       }
     });
+}
+
+const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
+
+function findMember({ members }: EngineStatus, name: string): MemberStatus {
+  const found = nodeNamed(members, name);
+  if (!found.ok) throw new Error(found.error);
+  return found.value;
 }
 
 const POLL_MS = 10_000;
@@ -82,20 +91,32 @@ async function pollStores(): Promise<void> {
 export async function readStopFacts(
   node: Node,
   state: NodeState,
-  wanted: MemberStatus,
-  work?: NodeWork,
-): Promise<StopFacts> {
+  stopping: readonly MemberStatus[],
+  works: readonly (NodeWork | undefined)[] = [],
+): Promise<StopFacts[]> {
   const { tree } = node;
-  const [rrd, guests, underWay, pacemaker, { health: verdict }] = await Promise.all([
+  const nodeIds = stopping.map(({ nodeId }) => nodeId);
+  const [rrd, guests, underWay, standby, { health: verdict }] = await Promise.all([
     readOrNull(tree, '.rrd'),
-    guestsOn(tree, wanted.name ?? `node ${wanted.nodeId}`),
+    Promise.all(stopping.map((member) => guestsOn(tree, nameOf(member)))),
     changeUnderWay(tree),
-    askPacemaker(wanted),
+    readStandby(tree),
     ownVerdict(node, state),
   ]);
-  const details = { ...measuredByPmxcfs(rrd ?? ''), pacemaker, ownStorages: {}, work };
-  const { cluster } = ownFacts(node, state, underWay);
-  return stopFacts({ cluster, verdict, guests, details }, wanted.nodeId, 'off');
+  const facts = ownFacts(node, state, underWay, standby);
+  const details = {
+    ...measuredByPmxcfs(rrd ?? ''),
+    pacemaker: await askPacemaker(node, state, facts, nodeIds).catch(messageOf),
+    ownStorages: {},
+  };
+  return nodeIds.map((nodeId, index) =>
+    stopFacts(
+      { cluster: facts.cluster, verdict, guests: guests.flat(), details: { ...details, work: works[index] } },
+      nodeId,
+      'off',
+      nodeIds.filter((other) => other !== nodeId),
+    ),
+  );
 }
 
 /** Asks the nodes through SSH, which needs nothing of their agents. Never rejects. */
@@ -106,7 +127,6 @@ async function readWork(
 ): Promise<NodeWork | undefined> {
   // The nodes of a lab without root have no SSH between them.
   if (node.ssh === null) return undefined;
-  const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
   const limit = { timeoutMs: CEPH_SCRIPT_MS };
   const nodes = members.map((member) => ({
     name: nameOf(member),
@@ -144,9 +164,15 @@ async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> 
   });
 }
 
-function askPacemaker({ name, nodeId }: MemberStatus): Promise<StopFacts['pacemaker']> {
-  const loss = shutdownOf({ name: name ?? '', nodeId });
-  return runProgram('sh', ['-c', failureScript(loss)])
-    .then((printed) => readFailureForecast(printed, loss, [])?.effects ?? null)
-    .catch(messageOf);
+/** Null where no Pacemaker runs. Only the other nodes know whether they have what a resource needs, so they are asked too. */
+async function askPacemaker(node: Node, state: NodeState, own: Facts, nodeIds: readonly number[]) {
+  const loss = shutdownOf(nodeIds);
+  const simulation = readFailureSimulation(
+    await runProgram('sh', ['-c', failureScript(toNodeLoss(own.cluster, loss))]),
+  );
+  if (simulation === null) return null;
+  const needsEvidence = simulation.transition.actions.length > 0;
+  const observed = needsEvidence ? assessCluster(await observeNodes(node, state, false)) : null;
+  const scene = describeScene(observed?.facts ?? own);
+  return reportForecast(scene, forecastLoss(scene, loss, simulation)).effects;
 }

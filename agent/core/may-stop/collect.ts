@@ -25,7 +25,7 @@ export interface Known {
   readonly details: StopDetails | null;
 }
 
-export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFacts {
+export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWith: readonly number[] = []): StopFacts {
   const { cluster, details, verdict } = known;
   const { haGaps = [], risks = [] } = verdict ?? {};
   const nodes = withMeasurements(cluster.nodes, details);
@@ -34,14 +34,17 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
     ...cluster,
     kind,
     nodeId,
+    ...(alongWith.length > 0 && { alongWith }),
     nodes,
     isUnreachable: verdict?.level === 'unreachable',
     faults: [...risks, ...haGaps.filter(({ severity }) => severity !== 'error')],
-    ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
+    ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }, known.guests ?? []),
     killed: kind === 'off' ? self?.killedAtStop : undefined,
     work: workOf(known, self),
     rooms: nodes
-      .filter((one) => one !== self && one.state === 'member' && one.inStandby !== true)
+      .filter(
+        (one) => one !== self && !alongWith.includes(one.nodeId) && one.state === 'member' && one.inStandby !== true,
+      )
       .map(({ freeMemory = null, name }) => ({ node: name, free: freeMemory })),
   };
 }
@@ -69,6 +72,16 @@ function withMeasurements(nodes: readonly NodeFacts[], details: StopDetails | nu
   });
 }
 
+type GuestHa = NonNullable<StopGuest['ha']>;
+
+const UNKNOWN: Omit<GuestHa, 'by'> = { fate: 'unknown' };
+
+const toHa = (by: GuestHa['by'], { fate, reason }: Omit<GuestHa, 'by'>): GuestHa => ({
+  by,
+  fate,
+  ...(reason !== undefined && { reason }),
+});
+
 function guestsOf(
   { cluster, details, guests }: Known,
   node: NodeFacts | undefined,
@@ -81,7 +94,7 @@ function guestsOf(
   return own.map((guest): StopGuest => {
     const { haState, memory, name, state, vmid } = guest;
     const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
-    const { barred = [], canRestart = true, replicas, unchecked, unmovable = null } = details?.limits?.[vmid] ?? {};
+    const { barred = [], recovery = UNKNOWN, replicas, unchecked, unmovable = null } = details?.limits?.[vmid] ?? {};
     return {
       vmid,
       name,
@@ -93,7 +106,7 @@ function guestsOf(
       ...(replicas !== undefined && { replicas }),
       ...(unchecked !== undefined && { unchecked }),
       ...(barred.length > 0 && { barred }),
-      ...(haState === 'started' && canRestart && { keptBy: 'Proxmox VE HA' }),
+      ...(haState === 'started' && { ha: toHa('Proxmox VE HA', recovery) }),
     };
   });
 }
@@ -107,12 +120,16 @@ const guestOf = (resource: string): number | null => {
 };
 
 /** Removes guests from the forecast of Pacemaker, because the answer names them already as guests. Pure. */
-function withHaGuests({ guests, pacemaker }: HaGuest): HaGuest {
+function withHaGuests({ guests, pacemaker }: HaGuest, all: readonly ListedGuest[]): HaGuest {
   if (guests === null || pacemaker === null || typeof pacemaker === 'string') return { guests, pacemaker };
-  const isGuest = (resource: string): boolean => guests.some(({ vmid }) => vmid === guestOf(resource));
-  const moved = new Set(pacemaker.flatMap(({ fate, name }) => (fate === 'moves' ? guestOf(name) : [])));
+  const listed = new Set<number | null>(all.map(({ vmid }) => vmid));
+  const isGuest = (resource: string): boolean => listed.has(guestOf(resource));
+  const effects = new Map(pacemaker.map((effect) => [guestOf(effect.name), effect]));
   return {
-    guests: guests.map((one): StopGuest => (moved.has(one.vmid) ? { ...one, keptBy: 'Pacemaker' } : one)),
+    guests: guests.map((one): StopGuest => {
+      const effect = effects.get(one.vmid);
+      return effect === undefined ? one : { ...one, ha: toHa('Pacemaker', effect) };
+    }),
     pacemaker: pacemaker.filter(({ name }) => !isGuest(name)),
   };
 }

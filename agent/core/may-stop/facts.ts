@@ -1,7 +1,7 @@
 /** The facts from which "may this node stop now?" is answered: those of the cluster, and those of the node's guests and services. */
 import type { ClusterFacts } from '../health/cluster/facts.ts';
 import type { KilledGuests } from '../health/cluster/killed-guests.ts';
-import type { Effect } from '../health/failure-forecast.ts';
+import type { Effect } from '../health/forecast/effects.ts';
 import type { Finding } from '../health/finding.ts';
 import type { NodeWork } from './gates/list.ts';
 
@@ -20,10 +20,8 @@ export interface StopGuest {
   readonly memory: number;
   /** Storages of its disks that no other node has; missing when unknown. */
   readonly ownStorages?: readonly string[];
-  /**
-   * The software that starts the guest on another node by itself, for instance "HA of Proxmox VE". Missing when none does.
-   */
-  readonly keptBy?: string;
+  /** The HA manager of the guest, and the forecast for it. Missing for a guest without HA. */
+  readonly ha?: { readonly by: 'Pacemaker' | 'Proxmox VE HA' } & Pick<Effect, 'fate' | 'reason'>;
   /** Why it can migrate to no node, as a sentence. Missing when it can, and when that is unknown. */
   readonly unmovable?: string;
   /** Nodes to which it must not migrate. */
@@ -46,8 +44,8 @@ export interface GuestLimits extends Pick<StopGuest, 'replicas' | 'unchecked'> {
   readonly unmovable: string | null;
   /** The nodes to which HA would not migrate it for good. */
   readonly barred: readonly string[];
-  /** Another node could start it after this one is gone. */
-  readonly canRestart: boolean;
+  /** What HA does with it after this node is gone. Missing when there is no forecast for it. */
+  readonly recovery?: Effect;
 }
 
 /** Facts that are in no report, because they cost time. They are read when somebody asks. */
@@ -69,6 +67,8 @@ export interface StopDetails {
 export interface StopFacts extends ClusterFacts {
   readonly kind: StopKind;
   readonly nodeId: number;
+  /** The other nodes that stop at the same time. */
+  readonly alongWith?: readonly number[];
   /** No node answers, so the other facts are the last known ones. */
   readonly isUnreachable?: boolean;
   /** These findings put the cluster at risk, or may keep HA from recovering a guest (health/verdict.ts). */

@@ -1,6 +1,6 @@
 /** Finds out what happens to the guests and services of a node that stops. Pure. */
 import { listed } from '../conf/named-node.ts';
-import type { Effect } from '../health/failure-forecast.ts';
+import type { Effect } from '../health/forecast/effects.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { reportKilledGuests, reportKilledResources } from './killed.ts';
 import { costs, fact, type StopFinding } from './reasons.ts';
@@ -28,7 +28,12 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
   const killed = [...killedGuests(facts, name), ...(kind === 'off' ? killedResources(pacemaker, name) : [])];
-  if (guests === null) return [...killed, ...services, fact('unknown', `The guests on ${name} could not be listed.`)];
+  if (guests === null)
+    return [
+      ...killed,
+      ...services,
+      costs('unknown', 'its guests are unknown', `The guests on ${name} could not be listed.`),
+    ];
   if (kind === 'leave') return [...leavingGuests(guests, name, rooms), ...services];
   const spared = guests.filter(({ vmid }) => !listKilledIds(facts).includes(vmid));
   return [...killed, ...stoppingGuests(facts, spared, name, hasQuorum), ...services];
@@ -85,6 +90,8 @@ const unmovableFindings = (guests: readonly StopGuest[]): StopFinding[] =>
 const lack = (left: readonly StopGuest[]): StopFinding =>
   fact('room', `The other nodes do not have enough memory for ${formatGuests(left)}.`);
 
+const groupByReason = (guests: readonly StopGuest[]) => Map.groupBy(guests, ({ ha }) => ha?.reason ?? '');
+
 function stoppingGuests(
   { rooms }: StopFacts,
   guests: readonly StopGuest[],
@@ -93,10 +100,14 @@ function stoppingGuests(
 ): StopFinding[] {
   const isBound = ({ ownStorages = [], replicas = [] }: StopGuest): boolean =>
     ownStorages.length > 0 && replicas.length === 0;
-  const isHaGuest = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
+  const fateOf = (guest: StopGuest): 'moves' | 'stops' | 'unknown' => {
+    const fate = hasQuorum && !isBound(guest) ? guest.ha?.fate : undefined;
+    return fate === 'moves' || fate === 'unknown' ? fate : 'stops';
+  };
   const running = guests.filter(({ runs }) => runs);
-  const stopping = running.filter((guest) => !isHaGuest(guest));
-  const managed = Map.groupBy(running.filter(isHaGuest), ({ keptBy = '' }) => keptBy);
+  const { moves = [], stops: stopping = [], unknown = [] } = Object.groupBy(running, fateOf);
+  const managed = Map.groupBy(moves, ({ ha }) => ha?.by ?? '');
+  const explained = hasQuorum ? stopping.filter((guest) => guest.ha?.reason !== undefined && !isBound(guest)) : [];
   const bound = guests.filter(isBound);
   const it = bound.length === 1 ? 'it' : 'them';
   return [
@@ -108,9 +119,19 @@ function stoppingGuests(
             `${counted(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'}`,
             `${formatGuests(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
           ),
+          ...[...groupByReason(explained)].map(([reason, some]) =>
+            fact('guests', `HA does not recover ${formatGuests(some)}. ${reason}`),
+          ),
           ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
+    ...[...groupByReason(unknown)].map(([reason, some]) =>
+      costs(
+        'guests',
+        `${counted(unknown)} may not restart`,
+        `It is unknown whether HA restarts ${formatGuests(some)} on another node. ${reason}`.trim(),
+      ),
+    ),
     ...[...managed].map(([by, some]) => fact('guests', `${by} restarts ${formatGuests(some)} on another node.`)),
     ...guests.flatMap((guest) =>
       guest.replicas === undefined
@@ -143,20 +164,28 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   return isKnown ? [fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`)] : [];
 }
 
+/** `reason` continues the sentence. */
 function stoppingServices(ids: readonly string[], reason: string): StopFinding[] {
   if (ids.length === 0) return [];
   const [summary, stop] =
     ids.length === 1 ? [`${listed(ids)} stops`, 'stops'] : [`${ids.length} services stop`, 'stop'];
-  return [costs('services', summary, `${listed(ids)} ${stop}, because ${reason}.`)];
+  return [costs('services', summary, `${listed(ids)} ${stop}${reason}`)];
 }
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): StopFinding[] {
-  if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
+  if (typeof pacemaker === 'string') return [costs('unknown', 'the effect on the services is unknown', pacemaker)];
   const managed = pacemaker.filter(
     ({ to, unmanaged }) => unmanaged === undefined || (unmanaged === 'stopped' && to.length > 0),
   );
   const named = (wanted: Effect['fate']): string[] =>
     managed.flatMap(({ fate, name }) => (fate === wanted ? name : []));
+  const byReason = (wanted: Effect['fate']) =>
+    [
+      ...Map.groupBy(
+        managed.filter(({ fate }) => fate === wanted),
+        ({ reason }) => reason,
+      ),
+    ].map(([reason, same]) => ({ reason, ids: same.map(({ name }) => name) }));
   const unmanaged = pacemaker.flatMap((effect) =>
     effect.unmanaged === 'stopped' && effect.to.length === 0 ? effect.name : [],
   );
@@ -165,8 +194,20 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): StopFi
     ({ fate, to }) => `${fate} ${to.join()}`,
   );
   return [
-    ...stoppingServices(named('stops'), 'Pacemaker cannot find another suitable node'),
-    ...stoppingServices(unmanaged, 'Pacemaker does not move or restart unmanaged resources'),
+    ...byReason('stops').flatMap(({ ids, reason }) =>
+      stoppingServices(
+        ids,
+        reason === undefined ? ', because Pacemaker cannot find another suitable node.' : `. ${reason}`,
+      ),
+    ),
+    ...stoppingServices(unmanaged, ', because Pacemaker does not move or restart unmanaged resources.'),
+    ...byReason('unknown').map(({ ids, reason = '' }) =>
+      costs(
+        'services',
+        `${ids.length === 1 ? listed(ids) : `${ids.length} services`} may not restart`,
+        `It is unknown whether Pacemaker restarts ${listed(ids)} on another node. ${reason}`.trim(),
+      ),
+    ),
     ...named('demoted').map((id) =>
       costs('services', `${id} has no promoted instance`, `Pacemaker will not promote another instance of ${id}.`),
     ),

@@ -5,7 +5,7 @@ import type { StopFacts } from './facts.ts';
 import { gateFindings } from './gates/list.ts';
 import { guestFindings, guestIn, killedGuests } from './guests.ts';
 import { costs, fact, prevents, type StopFinding } from './reasons.ts';
-import { leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
+import { drainedVotes, leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
 export interface StopAnswer {
   readonly answer: 'yes' | 'yes-but' | 'no';
@@ -17,8 +17,9 @@ export interface StopAnswer {
   readonly findings: readonly StopFinding[];
 }
 
-export function mayStop(facts: StopFacts): StopAnswer {
-  const found = worstFirst(findings(facts));
+/** `all`: the facts of each node that stops. What holds for several of them is said once. */
+export function mayStop(...all: readonly StopFacts[]): StopAnswer {
+  const found = worstFirst([...new Map(all.flatMap(findings).map((own) => [own.message, own])).values()]);
   const [worst] = found;
   const prices = found.flatMap(({ severity, summary }) => (severity === 'warning' ? (summary ?? []) : []));
   const price = listed([...new Set(prices)]);
@@ -47,15 +48,16 @@ function findings(facts: StopFacts): readonly StopFinding[] {
     const away = fact('away', `${name} is offline: the other nodes are already running without it.`);
     return [...killedGuests(facts, name), away, ...workFindings(facts, name)];
   }
-  const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts, self);
+  const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts);
   const hasQuorum = !votes.some(({ severity }) => severity === 'error');
   return [
     ...underWay.map((sentence) => prevents('change', 'a cluster change is in progress', sentence)),
     ...guestFindings(facts, self.name, hasQuorum),
     ...votes,
+    ...(kind === 'off' ? drainedVotes(facts) : []),
     ...workFindings(facts, self.name),
     ...clusterFaults(facts, self.name),
-    ...(kind === 'leave' ? [] : stateOfOthers(facts, self)),
+    ...(kind === 'leave' ? [] : stateOfOthers(facts)),
   ];
 }
 

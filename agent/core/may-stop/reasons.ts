@@ -10,6 +10,7 @@ export type StopFindingId =
   | 'change'
   | 'cluster'
   | 'disks'
+  | 'drained'
   | 'drbd'
   | 'guests'
   | 'killed'

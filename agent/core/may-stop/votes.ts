@@ -1,8 +1,9 @@
 /** Finds out which votes, links and nodes remain when a node stops. Pure. */
-import { listNames } from '../conf/named-node.ts';
-import type { NodeFacts } from '../health/cluster/facts.ts';
-import { countTolerated, partWithout } from '../health/cluster/node-loss.ts';
+import { listed, listNames } from '../conf/named-node.ts';
+import { isOrAre } from '../counted.ts';
+import { nameStandby, type NodeFacts } from '../health/cluster/facts.ts';
 import { listStoreFaults } from '../health/cluster/store-faults.ts';
+import { countTolerated, forecastMembership, nameNodes, type Remainder } from '../health/forecast/membership.ts';
 import {
   explainStoreFaults,
   adviseOnStoreFaults,
@@ -18,9 +19,42 @@ const votesWords = (votes: number, expected: number, needed: number): string =>
 
 const isWorking = ({ state }: NodeFacts): boolean => state !== 'absent';
 
-export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
-  const { hasFiles, nodes, quorum, writeFault } = facts;
-  const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
+/** All nodes that stop, and the members that stay. */
+function describeStop(facts: StopFacts) {
+  const { alongWith = [], nodeId, nodes } = facts;
+  const nodeIds = [nodeId, ...alongWith];
+  const others = nodes.filter((node) => !nodeIds.includes(node.nodeId));
+  const after = forecastMembership(facts, { nodeIds, isShutdown: true });
+  return { nodeIds, name: listed(nameNodes(facts, nodeIds)), others, working: others.filter(isWorking), after };
+}
+
+/** A sentence, or nothing. */
+const describeResets = (facts: StopFacts, { resets }: Remainder): string =>
+  resets.length === 0
+    ? ''
+    : ` The watchdog would reset ${listed(nameNodes(facts, resets))}, which stops everything that runs there.`;
+
+/** A drained node is usually about to stop too. A standby that was set with the tools of Pacemaker may be permanent. */
+export function drainedVotes(facts: StopFacts): StopFinding[] {
+  const { after, name, nodeIds, working } = describeStop(facts);
+  const losesQuorum = (drained: readonly NodeFacts[]): boolean =>
+    drained.length > 0 &&
+    !forecastMembership(facts, { nodeIds: [...nodeIds, ...drained.map(({ nodeId }) => nodeId)], isShutdown: true })
+      .quorate;
+  const drained = working.filter(({ inStandby }) => inStandby === true);
+  if (!after.quorate || !losesQuorum(drained)) return [];
+  const standby = nameStandby(facts);
+  const names = listNames(drained);
+  const sentence = `${names} ${isOrAre(drained)} in ${standby}. If ${drained.length === 1 ? 'it stops' : 'they stop'} while ${name} ${isOrAre(nodeIds)} off, the cluster loses quorum.`;
+  const summary = `quorum is lost if ${names} ${drained.length === 1 ? 'stops' : 'stop'} too`;
+  return losesQuorum(drained.filter(({ hasForeignStandby }) => facts.hasMaintenanceMode === true || !hasForeignStandby))
+    ? [prevents('drained', summary, sentence, `End the ${standby} of ${names} first, and work on one node at a time.`)]
+    : [costs('drained', summary, sentence, `Keep ${names} running until ${name} ${isOrAre(nodeIds)} back.`)];
+}
+
+export function stoppingVotes(facts: StopFacts): StopFinding[] {
+  const { hasFiles, quorum, writeFault } = facts;
+  const { after, name, nodeIds, working } = describeStop(facts);
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
   if (!quorate && writeFault !== undefined)
     return [prevents('store-failed', '/etc/pve is read-only', explainStoreFaults(writeFault.faults))];
@@ -30,7 +64,6 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): St
   }
   if (working.length === 0)
     return [prevents('quorum', 'no other node is available', `Stopping ${name} would stop the whole cluster.`)];
-  const after = partWithout(facts, [nodeId], true);
   const votes = votesWords(after.votes, expectedVotes, needed);
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));
   const reach = cut.length === 1 ? 'reaches' : 'reach';
@@ -41,18 +74,22 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): St
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
       : 'services that need quorum would stop';
-    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingQDevice(facts, working)}`;
+    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingQDevice(facts, working)}${describeResets(facts, after)}`;
     return [prevents('quorum', 'the other nodes would lose quorum', sentence)];
   }
   const behind = working.filter(({ state, storeFault }) => state === 'behind' && storeFault === undefined);
-  if (behind.length > 0 && !partWithout(facts, [nodeId, ...behind.map((one) => one.nodeId)]).quorate) {
+  const withBehind = { nodeIds: [...nodeIds, ...behind.map(({ nodeId }) => nodeId)] };
+  if (behind.length > 0 && !forecastMembership(facts, withBehind).quorate) {
     const sentence = `/etc/pve is not up to date on ${listNames(behind)}. Keep ${name} running until synchronization has finished.`;
     return [prevents('behind', `/etc/pve is not working on ${listNames(behind)}`, sentence)];
   }
   const keeps = fact('quorum', `Without ${name}, the other nodes keep quorum: ${votes}.`);
   const notes = [keeps, ...(faults.length === 0 ? [] : [fact('store-failed', describeStoreFaults(faults))])];
   if (cut.length === 0) return notes;
-  return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), ...notes];
+  return [
+    costs('links', `${listNames(cut)} would be cut off`, `${parted.trim()}${describeResets(facts, after)}`),
+    ...notes,
+  ];
 }
 
 const preventedByStores = (name: string, faults: readonly StoreFault[]): StopFinding =>
@@ -88,18 +125,20 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
 }
 
 /** Reports problems of the nodes that stay on. */
-export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
+export function stateOfOthers(facts: StopFacts): StopFinding[] {
   const { linksDown, nodes, witnessAway } = facts;
-  const others = nodes.filter((one) => one.nodeId !== nodeId);
-  const after = partWithout(facts, [nodeId], true);
+  const { after, name, nodeIds, others } = describeStop(facts);
   const survives = countTolerated(facts, after);
   const away = others.filter((one) => !isWorking(one));
-  const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
+  const links = linksDown.filter(({ nodes: pair }) => !pair.some((nodeId) => nodeIds.includes(nodeId)));
   return [
     ...(after.quorate && survives === 0
       ? [
           {
-            ...fact('nodes', `Until ${name} is back, the cluster cannot tolerate another node failure.`),
+            ...fact(
+              'nodes',
+              `Until ${name} ${isOrAre(nodeIds)} back, the cluster cannot tolerate another node failure.`,
+            ),
             impact: 'redundancy' as const,
           },
         ]

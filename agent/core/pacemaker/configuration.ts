@@ -2,6 +2,7 @@
 import type { Element } from '@xmldom/xmldom';
 import { isFencingEnabled, readWatchdogWait } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
+import { GUEST_AGENT } from '../health/pacemaker/workloads.ts';
 import type { FenceDevice, HaFencing, HaRule } from './ha-state.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
@@ -22,8 +23,6 @@ export interface Configuration {
   readonly primitives: readonly Primitive[];
   readonly rules: readonly HaRule[];
 }
-
-export const GUEST_AGENT = 'ocf:ringmaster:guest';
 
 /** `text`: what `cibadmin --query` prints, or the file cib.xml. */
 export const readConfiguration = (text: string): Configuration =>

@@ -76,7 +76,10 @@ export const isAgainst = ({ id, severity }: StopFinding): boolean => severity !=
 export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', StopFinding[]> {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };
-  const { findings } = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' });
+  // A node that was drained before the run stays so throughout, and the gates notice if it stops.
+  const findings = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' }).findings.filter(
+    ({ id }) => id !== 'drained',
+  );
   return {
     against: findings.filter(isAgainst),
     notes: findings.filter((one) => !isAgainst(one) && one.id !== 'quorum'),

@@ -21,12 +21,13 @@ export const topologyCalls = {
     },
   },
   forecastFailure: {
-    input: z.tuple([id, z.array(nodeId).max(400), z.boolean()]),
+    input: z.tuple([id, z.array(nodeId).max(400), z.boolean(), z.array(nodeId).max(400).optional()]),
     permission: 'always',
-    run: (context, clusterId, nodeIds, isQuorate) => {
-      const cluster = context.fleet.cluster(clusterId);
-      const lost = cluster.members.filter((member) => nodeIds.includes(member.nodeId));
-      return driverOf(cluster).forecastFailure(context, clusterId, { lost, isQuorate });
+    run: (context, clusterId, lost, isQuorate, cutOff) => {
+      const nodeIds = lost.filter((own) => cutOff?.includes(own) !== true);
+      const isCounted = cutOff !== undefined || !isQuorate;
+      const loss = { nodeIds, ...(isCounted && { counted: { isQuorate, cutOff: cutOff ?? [] } }) };
+      return driverOf(context.fleet.cluster(clusterId)).forecastFailure(context, clusterId, loss);
     },
   },
 } satisfies Partial<Calls>;

@@ -1,6 +1,7 @@
 /** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
 import type { ConfiguredGuest } from '../../../agent/core/health/missing-workloads.ts';
-import type { FailureForecast, NodeLoss } from '../../../agent/core/health/failure-forecast.ts';
+import type { FailureForecast } from '../../../agent/core/health/forecast/effects.ts';
+import type { Loss } from '../../../agent/core/health/forecast/membership.ts';
 import type { ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';
@@ -89,7 +90,7 @@ interface DriverCore {
   readonly configuredGuests?: Method<[], Promise<readonly ConfiguredGuest[]>>;
 
   readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
-  readonly forecastFailure: Method<[loss: NodeLoss], Promise<FailureForecast>>;
+  readonly forecastFailure: Method<[loss: Loss], Promise<FailureForecast>>;
   readonly haState: Answers<'haState'>;
   /** HA migrates what it runs on the node to others, or uses the node again. Resolves when HA shows the result. */
   readonly standby: Method<[node: StandbyNode, begins: boolean], Promise<void>>;

@@ -1,5 +1,5 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
-import { partWithout } from '../../../agent/core/health/cluster/node-loss.ts';
+import { forecastMembership } from '../../../agent/core/health/forecast/membership.ts';
 import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
 import { findRejectedConf } from '../../../agent/core/health/faults/rejected-conf.ts';
 import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
@@ -154,7 +154,8 @@ export function clusterView(
   const members = nodes.map((node, index): ClusterMember => {
     const host = known.find((candidate) => candidate.id === node.entry?.id);
     const before = previous?.members.find(({ nodeId }) => nodeId === node.nodeId);
-    const after = isLive && node.state === 'member' ? partWithout(facts.cluster, [node.nodeId]) : null;
+    const after =
+      isLive && node.state === 'member' ? forecastMembership(facts.cluster, { nodeIds: [node.nodeId] }) : null;
     const mark = surroundings.offMarks?.find((marked) => isMarkOf(marked, status.clusterName, node));
     return {
       ...describeNode(node, host, assessment),

@@ -25,6 +25,8 @@ async function review(name: string): Promise<void> {
 before(async () => {
   served = await serveInvented(inventedSnapshot([{ name: 'prod', nodes: 5, off: [4], brokenLink: [2] }]));
   served.api.forecastFailure = async (_, nodeIds, isQuorate) => ({
+    isQuorate,
+    resets: [],
     effects: [
       { name: `service of ${nodeIds.join()}`, fate: isQuorate ? 'moves' : 'stops', to: isQuorate ? ['pve3'] : [] },
     ],

@@ -40,7 +40,9 @@ before(async () => {
     inventedGuest(100 + index, { name, node: `pve${(index % 3) + 1}`, state: index === 5 ? 'off' : 'running' }),
   );
   served.api.guests = async (clusterId) => ({ guests: clusterId === 'prod' ? guests : [], missing: [] });
-  served.api.forecastFailure = async (_, nodeIds) => ({
+  served.api.forecastFailure = async (_, nodeIds, isQuorate) => ({
+    isQuorate,
+    resets: [],
     effects: [{ name: `service of node ${nodeIds.join()}`, fate: 'moves', to: ['pve2'] }],
     basis: 'Predicted by the test.',
   });

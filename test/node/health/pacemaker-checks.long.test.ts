@@ -8,7 +8,8 @@ import type { Assessment } from '../../../agent/core/health/cluster/assess.ts';
 import { findRemoteNode } from '../../../agent/core/health/topology/remote-nodes.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
-import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { describeScene, forecastLoss, toNodeLoss } from '../../../agent/core/health/forecast/forecast.ts';
+import { failureScript, readFailureSimulation } from '../../../agent/core/pacemaker/simulate-failure.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { placesAfter, type Imagined } from '../../../agent/pacemaker/simulate.ts';
 import { answerOf, assessAnswers, listFaults } from '../../unit/health/pacemaker-answers.ts';
@@ -105,9 +106,11 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     return assessAnswers(answers);
   }
 
-  async function whatIf(nodeId: number, unfenceable: readonly number[] = [], isQuorate = true): Promise<string[]> {
-    const loss = { lost: [{ name: 'other name', nodeId }], isQuorate };
-    const { effects = [] } = readFailureForecast(await shell(failureScript(loss)), loss, unfenceable) ?? {};
+  async function whatIf(nodeId: number, isQuorate = true): Promise<string[]> {
+    const scene = describeScene((await assessAgain()).facts);
+    const loss = { nodeIds: [nodeId], counted: { isQuorate, cutOff: [] } };
+    const simulation = readFailureSimulation(await shell(failureScript(toNodeLoss(scene.cluster, loss))));
+    const effects = forecastLoss(scene, loss, simulation).resources;
     return effects.map(({ fate, name, reason = '', to }) => `${name} ${fate} ${to.join()}${reason}`.trim());
   }
 
@@ -122,7 +125,7 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     assert.equal(answerOf(cluster, 'recovery', 'app'), 'yes: If db1 failed, it would start on db3.');
     assert.equal(answerOf(cluster, 'recovery', 'db'), 'yes: If db1 failed, it would be promoted on db2.');
     assert.deepEqual(await whatIf(1), ['vip moves db3', 'app moves db3', 'db promoted db2']);
-    assert.deepEqual(await whatIf(1, [], false), ['vip stops', 'app stops', 'db stops']);
+    assert.deepEqual(await whatIf(1, false), ['vip stops', 'app stops', 'db stops']);
     assert.deepEqual(readdirSync('/var/lib/pacemaker/cib'), before);
   });
 
@@ -415,8 +418,8 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     ]);
     assert.match(answerOf(cluster, 'recovery', 'app'), /^no: /);
     assert.equal(
-      (await whatIf(1, [1]))[1],
-      'app stops Pacemaker cannot fence db1, so it does not recover the resource.',
+      (await whatIf(1))[1],
+      'app stops Pacemaker cannot fence db1, so it does not recover the resource. No fence device lists db1.',
     );
     const topology =
       '<fencing-topology><fencing-level id="l" index="1" target="db2" devices="power,gone"/></fencing-topology>';

@@ -69,7 +69,7 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       const named = `pve3 cannot store changes to /etc/pve: .*${cause}`;
       await appShows(new RegExp(`${named}.* Degraded: one more failure`));
       const view = cluster() ?? assert.fail();
-      const survives = (id: number): boolean => outcomeOf(view, [], { ...NO_FAILURE, nodeIds: [id] }).quorate;
+      const survives = (id: number): boolean => outcomeOf(view, { ...NO_FAILURE, nodeIds: [id] }).quorate;
       assert.deepEqual([view.health.survives, survives(2), survives(3)], [0, false, true]);
       for (const node of askedOn) {
         await commandShows(node, 'pvecm status', /pve3 cannot store changes.* Degraded: one more failure/);

@@ -6,7 +6,8 @@ import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../agent/core/pacemaker/standby-forecast.ts';
-import { failureScript, readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { failureScript } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { readEffects, shutdownOfNode } from '../../unit/health/simulated-loss.ts';
 import { ok } from '../../../agent/core/result.ts';
 import type { Question } from '../../../agent/core/rolling/facts.ts';
 import { makePlan } from '../../../agent/core/rolling/lead.ts';
@@ -90,8 +91,8 @@ describe(
       return { questions, isPossible: made.isPossible, steps: made.nodes.flatMap(({ haSteps = [] }) => haSteps) };
     }
     const withoutPve1 = async (): Promise<string[]> => {
-      const loss = shutdownOf({ name: 'pve1', nodeId: 1 });
-      const { effects } = readFailureForecast(await shell(failureScript(loss)), loss, []) ?? assert.fail();
+      const loss = shutdownOfNode('pve1', 1);
+      const effects = readEffects(await shell(failureScript(loss)), loss) ?? assert.fail();
       return effects.map(({ fate, name, to }) => [name, fate, ...to].join(' '));
     };
 

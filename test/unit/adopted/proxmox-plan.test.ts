@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { mayChoose } from '../../../agent/core/health/cluster/ha-placement.ts';
-import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
+import { predictGuests } from '../../../agent/core/health/forecast/proxmox.ts';
 import { planText } from '../../../agent/core/rolling/words.ts';
 import { guestFindings } from '../../../agent/core/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
@@ -280,7 +280,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
       ties,
       targets: ABLE_NODES,
     };
-    const { effects } = predictRecovery(scene, { lost: [{ name: 'pve1', nodeId: 1 }], isQuorate: true });
+    const { guests: effects } = predictGuests(scene, { lost: [{ name: 'pve1', nodeId: 1 }], isQuorate: true });
     const limits = { 100: limitsOf(state, guest, nodes.get('pve1')?.files ?? new Map(), ['pve2', 'pve3'], effects) };
     const ownStorages = { 100: invention.replication === undefined ? [] : ['zfs'] };
     const details = { pacemaker: null, free: {}, ownStorages, limits };
@@ -292,7 +292,10 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
   };
   const replicated = { guests: { 'vm:100': ZFS }, replication: TO_PVE3, ha: ['vm:100'] };
   const replica = '100 can start only on pve3, using the data from its last replication.';
-  assert.equal(said(replicated), `100 stops with pve1. ${replica}`);
+  assert.equal(
+    said(replicated),
+    `It is unknown whether HA restarts 100 on another node. HA may assign it to pve2, where its disks have no replica, so it would not start there. ${replica}`,
+  );
   assert.equal(
     said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }),
     `Proxmox VE HA restarts 100 on another node. ${replica}`,

@@ -1,7 +1,7 @@
 /** The prediction of what the HA manager of Proxmox VE does when nodes fail. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
+import { predictGuests } from '../../../agent/core/health/forecast/proxmox.ts';
 import type { Ties } from '../../../agent/core/health/observation/ha-rules.ts';
 import { readHaRules, type RuledHa } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
 import type { Service } from '../../../electron/host/drivers/proxmox/ha-status.ts';
@@ -45,7 +45,7 @@ function predict({ ha, isQuorate = true, lost = ['pve1'], rules = [], ties }: Sc
     ...ha,
   };
   const loss = { isQuorate, lost: lost.map((name, nodeId) => ({ name, nodeId })) };
-  const { effects } = predictRecovery(state, loss);
+  const { guests: effects } = predictGuests(state, loss);
   return effects.map(({ fate, name, to }) => `${name} ${fate} ${to.join()}`.trim());
 }
 

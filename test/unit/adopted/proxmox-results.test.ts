@@ -179,7 +179,7 @@ test('a lock, a device and a rule keep a guest from being offered for a migratio
       [],
     );
   const free = 'serial0: socket\nusb1: spice\n\n[before]\nusb0: host=1-2\n';
-  assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'], canRestart: false });
+  assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'] });
   assert.equal(limits(100, '', 'backup').unmovable, 'It is locked: backup.');
   const { unmovable } = limits(100, 'usb0: host=046d:c52b\nhostpci0: mapping=gpu\n');
   assert.equal(unmovable, 'It uses usb0, hostpci0 on its node.');

@@ -33,12 +33,14 @@ test('the Pacemaker sample has its cabling, a repair, and a forecast for the fai
   const { effects } = await api.forecastFailure(id, [host?.nodeId ?? 0], true);
   const app = effects.find(({ name }) => name === 'app');
   assert.deepEqual([app?.fate, app?.to.length, app?.to.includes(`hp${host?.nodeId}`)], ['moves', 1, false]);
-  await assert.rejects(api.forecastFailure(id, [1, 2], false), /only for the failure of one node/);
+  const both = await api.forecastFailure(id, [1, 2], true);
+  assert.deepEqual([both.isQuorate, ...new Set(both.effects.map(({ fate }) => fate))], [false, 'stops']);
 });
 
 test('a capture without an answer of the scheduler does not claim that nothing moves', async (context) => {
   const { app, open } = openApp(context);
   const id = await open(readSample('pacemaker'));
   const busy = clustersOf(app)[0]?.topology.nodes.find(({ resources }) => resources.length > 0);
-  await assert.rejects(app.api.forecastFailure(id, [busy?.nodeId ?? 0], true), /has no forecast for this node/);
+  const { effects } = await app.api.forecastFailure(id, [busy?.nodeId ?? 0], true);
+  assert.deepEqual([...new Set(effects.map(({ fate }) => fate))], ['unknown']);
 });

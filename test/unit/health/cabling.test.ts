@@ -57,7 +57,7 @@ test('a routed full mesh shows the NIC to each node, and neither replaces the ot
     ports.slice(0, 2).map(({ label }) => label),
     ['direct to pve2', 'direct to pve3'],
   );
-  const { cutOff } = outcomeOf(cluster, [], { ...NO_FAILURE, link: 1, parts: ['nic 1 ens19'] });
+  const { cutOff } = outcomeOf(cluster, { ...NO_FAILURE, link: 1, parts: ['nic 1 ens19'] });
   assert.deepEqual(cutOff, [1]);
 });
 
@@ -74,11 +74,11 @@ test('swapped cables name the odd node, and the loss of one switch cuts it off',
     node === 2 ? cablingOf(node, nic('eno1', 'b'), nic('eno2', 'a')) : separate(node);
   assert.deepEqual(listFindings(swapped), ['swapped-cables pve2']);
   assert.deepEqual(listFindings(swapped, 2), ['swapped-cables pve1,pve2']);
-  assert.deepEqual(outcomeOf(viewOf(swapped), [], { ...NO_FAILURE, parts: ['switch a'] }).cutOff, [2]);
+  assert.deepEqual(outcomeOf(viewOf(swapped), { ...NO_FAILURE, parts: ['switch a'] }).cutOff, [2]);
 });
 
 test('a bond fails only with its last working member', () => {
-  const cutOff = (...parts: string[]) => outcomeOf(viewOf(wellCabled), [], { ...NO_FAILURE, parts }).cutOff;
+  const cutOff = (...parts: string[]) => outcomeOf(viewOf(wellCabled), { ...NO_FAILURE, parts }).cutOff;
   assert.deepEqual(cutOff('nic 1 eno1', 'nic 1 ens1f0'), []);
   assert.deepEqual(cutOff('switch tor-a', 'nic 1 ens1f0'), [1]);
 });

@@ -1,7 +1,7 @@
 /** What a node needs to take over a resource, and whether it can be fenced now. The answers are invented, in the tools' formats. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkTarget } from '../../../agent/core/forecast/pacemaker-needs.ts';
+import { checkTarget } from '../../../agent/core/health/forecast/pacemaker-needs.ts';
 import { formatGuestSupport } from '../../../agent/core/guests/reports/guest-support.ts';
 import { findCoverage } from '../../../agent/core/health/checks/pacemaker-fencing.ts';
 import { findPacemaker } from '../../../agent/core/health/cluster/pacemaker.ts';

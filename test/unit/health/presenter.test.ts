@@ -32,7 +32,6 @@ const drawLive = (cluster: ClusterView): NodeState[] =>
     cluster,
     nodeFacts(cluster, [], () => null),
     [],
-    [],
     null,
   );
 

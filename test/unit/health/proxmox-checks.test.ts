@@ -1,7 +1,7 @@
 /** The checks on Proxmox VE. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
+import { predictGuests } from '../../../agent/core/health/forecast/proxmox.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
 import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
 import { QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
@@ -46,7 +46,7 @@ function whatIf(scene: Scene): string {
     observation,
   }));
   const loss = { lost: [{ name: 'db1', nodeId: 1 }], isQuorate: true };
-  const [effect] = predictRecovery(describeHa(nodes) ?? assert.fail(), loss).effects;
+  const [effect] = predictGuests(describeHa(nodes) ?? assert.fail(), loss).guests;
   return `${effect?.fate} ${effect?.to.join()} ${effect?.reason ?? ''}`.replace(/ +/g, ' ').trim();
 }
 

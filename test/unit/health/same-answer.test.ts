@@ -76,7 +76,7 @@ async function answers({
 
   assert.ok(await keepCheckup(ports, news));
   const state = { status, tree, findings: [], trouble: null, unusedDatabase: null, guestsWaiting: null, waysOut: [] };
-  const ofCommand = await readStopFacts(ports, state, status.members[1] ?? assert.fail());
+  const [ofCommand = assert.fail()] = await readStopFacts(ports, state, status.members.slice(1, 2));
 
   // The clock of a node in memory ends every wait at once, so the tree would seem to hang.
   const clock = { ...ports.clock, sleep: () => new Promise<void>(() => undefined) };

@@ -79,7 +79,7 @@ for (const [nodes, fault, survives] of [
       assert.equal(survivals(cluster, [])[0]?.answer, survives === 0 ? 'no' : 'yes');
       for (const id of [1, 2, 3]) {
         const isSafe = id === 3 || survives > 0;
-        assert.equal(outcomeOf(cluster, [], { ...NO_FAILURE, nodeIds: [id] }).quorate, isSafe, `What if ${id}`);
+        assert.equal(outcomeOf(cluster, { ...NO_FAILURE, nodeIds: [id] }).quorate, isSafe, `What if ${id}`);
         assert.equal(stop(cluster, id).answer, isSafe ? 'yes' : 'no', answerText(stop(cluster, id)));
       }
     });

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { stopFacts, type Known } from '../../../agent/core/may-stop/collect.ts';
 import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
-import { readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { readEffects, shutdownOfNode } from '../health/simulated-loss.ts';
 import { ok } from '../../../agent/core/result.ts';
 import { clusterObstacles } from '../../../agent/core/rolling/gates.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
@@ -135,7 +135,7 @@ describe('on Pacemaker a shutdown', () => {
       'db$1',
     );
   function askWith(printed: string, nodeId: number): string {
-    const pacemaker = readFailureForecast(printed, shutdownOf({ name: `db${nodeId}`, nodeId }), [])?.effects ?? null;
+    const pacemaker = readEffects(printed, shutdownOfNode(`db${nodeId}`, nodeId));
     const known = {
       cluster: assessAnswers({}).facts.cluster,
       guests: [],

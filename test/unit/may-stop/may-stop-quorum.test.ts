@@ -61,8 +61,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
     deciding: 'totem',
     ...NOTHING,
   };
-  const self = nodes.find((one) => one.nodeId === leaver) ?? assert.fail();
-  const mayStop = !stoppingVotes(facts, self).some(({ severity }) => severity === 'error');
+  const mayStop = !stoppingVotes(facts).some(({ severity }) => severity === 'error');
 
   const rest = ring.filter((id) => id !== leaver);
   cluster.stop(leaver);
@@ -118,7 +117,7 @@ test('the vote of the witness counts only where the survivor has it', () => {
       witness: { votes: 1, members },
     };
     const facts = { ...NOTHING, kind: 'off', nodeId: 1, nodes, quorum, deciding: 'corosync' } as const;
-    const [first, second] = nodes.map((node) => stoppingVotes(facts, node)[0]);
+    const [first, second] = nodes.map(({ nodeId }) => stoppingVotes({ ...facts, nodeId })[0]);
     assert.equal(first?.severity, 'error');
     assert.match(first.message, /have 1 of 3 votes, 2 needed: .* The QDevice is not voting for pve2\.$/);
     assert.match(second?.message ?? '', /keep quorum: 2 of 3/);

@@ -6,7 +6,7 @@ import type { NodeFacts } from '../../../agent/core/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../../agent/core/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
-import { readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { readFailureSimulation } from '../../../agent/core/pacemaker/simulate-failure.ts';
 
 const GIB = 1024 ** 3;
 
@@ -215,8 +215,8 @@ describe('may a node stop', () => {
         nodes: 5,
         more: {
           guests: [
-            guest(101, { keptBy: 'Proxmox VE HA' }),
-            guest(102, { keptBy: 'Proxmox VE HA', ownStorages: ['local-lvm'] }),
+            guest(101, { ha: { by: 'Proxmox VE HA', fate: 'moves' } }),
+            guest(102, { ha: { by: 'Proxmox VE HA', fate: 'moves' }, ownStorages: ['local-lvm'] }),
           ],
           rooms: [],
         },
@@ -242,11 +242,11 @@ describe('may a node stop', () => {
           ],
         },
       },
-      `Yes, but disk stops.
+      `Yes, but disk stops and its guests are unknown.
   disk stops, because Pacemaker cannot find another suitable node.
+  The guests on pve1 could not be listed.
   Pacemaker moves ip to pve2.
   Pacemaker promotes db on pve3.
-  The guests on pve1 could not be listed.
   Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
@@ -319,8 +319,48 @@ describe('places for the guests of a node', () => {
   });
 });
 
+describe('nodes that stop together', () => {
+  const drained = (facts: StopFacts, more: Partial<NodeFacts> = {}): StopFacts => ({
+    ...facts,
+    nodes: facts.nodes.map((node) => (node.nodeId === 2 ? { ...node, inStandby: true, ...more } : node)),
+  });
+  const together = (nodes: number): string =>
+    answerText(
+      mayStop(
+        factsOf({ nodes, more: { alongWith: [2], guests: [guest(101)] } }),
+        factsOf({ nodes, more: { nodeId: 2, alongWith: [1] } }),
+      ),
+    );
+
+  test('the votes are counted without all of them, and said once', () => {
+    assert.match(
+      together(3),
+      /^No: the other nodes would lose quorum\.\n {2}Without pve1 and pve2 the others have 1 of 3/,
+    );
+    assert.match(together(5), /^Yes, but 1 guest stops\.\n {2}g101 \(101\) stops with pve1\./);
+    assert.equal(together(5).match(/Without pve1 and pve2, the other nodes keep quorum: 3 of 5/g)?.length, 1);
+  });
+
+  test('a drained node counts as about to stop, unless its standby may be permanent', () => {
+    assert.equal(mayStop(drained(factsOf({}))).headline, 'No: quorum is lost if pve2 stops too');
+    assert.equal(
+      mayStop(drained(factsOf({}), { hasForeignStandby: true })).headline,
+      'Yes, but quorum is lost if pve2 stops too',
+    );
+    assert.equal(mayStop(drained(factsOf({ nodes: 5 }))).headline, 'Yes');
+    assert.equal(mayStop(drained(factsOf({ more: { kind: 'pause' } }))).headline, 'Yes');
+  });
+
+  test('a loss of quorum names the nodes that their watchdogs reset', () => {
+    const facts = factsOf({ away: [3] });
+    const nodes = facts.nodes.map((node): NodeFacts => ({ ...node, isWatchdogArmed: true }));
+    assert.match(said({ ...facts, nodes }), /The watchdog would reset pve2, which stops everything/);
+    assert.doesNotMatch(said(facts), /watchdog/);
+  });
+});
+
 test('a simulation that did not finish is no answer', () => {
-  const read = (printed: string) => readFailureForecast(printed, shutdownOf({ name: 'pve1', nodeId: 1 }), []);
-  assert.equal(read(''), null);
-  for (const printed of ['silent\n', '<crm_mon/>\ffailed\n']) assert.throws(() => read(printed), /could not predict/);
+  assert.equal(readFailureSimulation(''), null);
+  for (const printed of ['silent\n', '<crm_mon/>\ffailed\n'])
+    assert.throws(() => readFailureSimulation(printed), /could not predict/);
 });

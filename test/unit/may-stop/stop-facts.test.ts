@@ -47,7 +47,9 @@ test('the answer follows from the files of the tree', async () => {
     const state = { status, tree: tree && { ...tree, synced: true }, trouble: null, unusedDatabase: null };
     const wanted = status.members.find(({ name }) => name === 'pve2') ?? assert.fail('there is no pve2');
     return answerText(
-      mayStop(await readStopFacts(node.ports, { ...state, findings: [], guestsWaiting: null, waysOut: [] }, wanted)),
+      mayStop(
+        ...(await readStopFacts(node.ports, { ...state, findings: [], guestsWaiting: null, waysOut: [] }, [wanted])),
+      ),
     );
   };
   assert.equal(

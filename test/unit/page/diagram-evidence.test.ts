@@ -23,7 +23,6 @@ function draw(cluster: ClusterView) {
   const nodes = listLiveNodes(
     cluster,
     nodeFacts(cluster, broken, () => null),
-    broken,
     [],
     null,
   );

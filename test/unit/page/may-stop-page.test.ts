@@ -75,8 +75,12 @@ test('Proxmox VE: HA, disks and memory come from its own files', () => {
     inventedGuest(101, { haState: 'started' }),
     inventedGuest(102, { haState: 'started', kind: 'container' }),
   ];
+  assert.match(answer({ adopted: 'proxmox', guests, details }), /^Yes, but 1 guest stops and 1 guest may not restart/);
+  const limits = {
+    101: { unmovable: null, barred: [], recovery: { name: 'vm:101', fate: 'moves', to: ['pve2'] } },
+  } as const;
   assert.equal(
-    answer({ adopted: 'proxmox', guests, details }),
+    answer({ adopted: 'proxmox', guests, details: { ...details, limits } }),
     `Yes, but 1 guest stops.
   guest102 (102) stops with pve1.
   The other nodes have enough memory for it: migrate it first.

@@ -40,17 +40,17 @@ test('a card names the peer when a link is down towards some nodes only', () => 
 
 test('nodes and links that fail in thought: votes, quorum, and what stops', () => {
   const cluster = shown({ nodes: 4 });
-  const one = outcomeOf(cluster, [], { nodeIds: [1], link: null, parts: [] });
+  const one = outcomeOf(cluster, { nodeIds: [1], link: null, parts: [] });
   assert.deepEqual([one.votes, one.quorate], [3, true]);
-  const two = outcomeOf(cluster, [], { nodeIds: [1, 2], link: null, parts: [] });
+  const two = outcomeOf(cluster, { nodeIds: [1, 2], link: null, parts: [] });
   assert.deepEqual([two.votes, two.quorate, two.stops.length], [2, false, 1]);
-  assert.equal(outcomeOf(cluster, [], { nodeIds: [], link: 0, parts: [] }).quorate, true);
+  assert.equal(outcomeOf(cluster, { nodeIds: [], link: 0, parts: [] }).quorate, true);
   // The other link of node 4 is down already.
-  const broken = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
-  const cut = outcomeOf(cluster, broken, { nodeIds: [], link: 0, parts: [] });
+  const weakened = shown({ nodes: 4, brokenLink: [4] });
+  const cut = outcomeOf(weakened, { nodeIds: [], link: 0, parts: [] });
   assert.deepEqual([cut.votes, cut.quorate], [3, true]);
   // The others keep quorum, but a node would be isolated.
-  assert.deepEqual(survivals(cluster, broken).slice(1), [
+  assert.deepEqual(survivals(weakened, brokenIn(weakened)).slice(1), [
     { text: 'Link 0', answer: 'no' },
     { text: 'Link 1', answer: 'down now' },
   ]);
@@ -65,8 +65,8 @@ test('a second link over the same interface is no redundancy', () => {
       addresses: member.addresses.map((one, at) => ({ ...one, interface: names[at] ?? '' })),
     })),
   });
-  assert.equal(outcomeOf(on(['eth0', 'eth1']), [], { nodeIds: [], link: 0, parts: [] }).quorate, true);
-  assert.equal(outcomeOf(on(['eth0', 'eth0']), [], { nodeIds: [], link: 0, parts: [] }).quorate, false);
+  assert.equal(outcomeOf(on(['eth0', 'eth1']), { nodeIds: [], link: 0, parts: [] }).quorate, true);
+  assert.equal(outcomeOf(on(['eth0', 'eth0']), { nodeIds: [], link: 0, parts: [] }).quorate, false);
 });
 
 test('a partial capture promises only quorum, and says nothing of its links', () => {

@@ -8,7 +8,7 @@ import { parses } from '../diagnose.ts';
 import type { ConfFacts } from '../facts.ts';
 import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
-import { longestDelayS, sbdWaitS, type PacemakerFencing } from './fencing-setup.ts';
+import { longestDelayS, sbdWaitS, type FencingSetup, type PacemakerFencing } from './fencing-setup.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from './proxmox-limits.ts';
 import { fencingTimes, leastWaitS } from './times.ts';
 
@@ -182,6 +182,12 @@ function forecast(text: string, facts: ConfFacts, losesQuorum: boolean): Forecas
   const ofDevice = syncS > 0 && recovery.restart ? [`The vote of the QDevice can take up to ${syncS} s.`] : [];
   return { detection, membership, ...recovery, basis: [...recovery.basis, ...ofDevice] };
 }
+
+/** The time until HA restarts the services of a failed node, if the others keep quorum. Null if it does not. */
+export const predictRestart = (text: string, dialect: ConfFacts['dialect'], fencing: FencingSetup): Span | null =>
+  parses(parse(text), dialect)
+    ? (forecast(text, { running: null, dialect, hasTree: false, fencing }, false).restart ?? null)
+    : null;
 
 /** Null for a single node, and for a text that does not parse. */
 export function buildTimeline(text: string, facts: ConfFacts): FailureTimeline | null {

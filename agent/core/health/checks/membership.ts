@@ -5,9 +5,9 @@ import { counted } from '../../counted.ts';
 import { toSentence, withoutFullStop } from '../../typography.ts';
 import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
 import { NODE_STATES } from '../cluster/node-state.ts';
-import { countTolerated } from '../cluster/node-loss.ts';
 import { isHaltExpected, isSilenceExpected } from '../cluster/running-changes.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
+import { countTolerated, listCriticalNodes } from '../forecast/membership.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
 /**
@@ -72,7 +72,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
 
   const cut = cutWords(cluster);
   const survives = survivable(cluster, cut?.lost ?? []);
-  const halts = hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
+  const halts = survives === 0 ? describeLostQuorum(cluster) : '';
   if (cut !== null) {
     // The ring has yet to decide who stays in it, so nothing is promised. The links of a node that joins come up after it has become a member.
     const isJoining = (pair: readonly number[]): boolean =>
@@ -127,6 +127,21 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
     headline: `${fault}: ${outlook}.${causes}`,
     outlook: toSentence(outlook),
   };
+}
+
+/** Continues the sentence "One failure". */
+function describeLostQuorum(cluster: ReportedFacts): string {
+  const halt = cluster.hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
+  const outcomes = listCriticalNodes(cluster).map(({ after }) => after);
+  const isReset = ({ nodeIds, resets }: (typeof outcomes)[number]): boolean =>
+    nodeIds.length > 0 && nodeIds.every((nodeId) => resets.includes(nodeId));
+  if (outcomes.length > 0 && outcomes.every(isReset)) {
+    const rest = outcomes.every(({ resets }) => resets.length === 1) ? 'node' : 'nodes';
+    return `makes the watchdog reset the remaining ${rest}, which stops ${cluster.hasFiles ? 'every guest' : 'all services'}`;
+  }
+  return outcomes.some(({ resets }) => resets.length > 0)
+    ? `${halt}, and resets each node with an armed watchdog`
+    : halt;
 }
 
 /** `lost`: members that count as failed already. */

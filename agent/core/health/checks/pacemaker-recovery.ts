@@ -1,24 +1,19 @@
-/** The fourth check on Pacemaker: the scheduler would recover each resource if its node failed. Pure. */
+/** The fourth check on Pacemaker: the forecast for the failure of each node recovers every resource. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { diagnoseIn, type Diagnosis, type Obstacle } from '../pacemaker/why-stopped.ts';
-import {
-  applyTransition,
-  isNodeMonitor,
-  isService,
-  willServe,
-  withGuestNodes,
-  type Outcome,
-  type Workload,
-} from '../pacemaker/workloads.ts';
+import type { Diagnosis, Obstacle } from '../pacemaker/why-stopped.ts';
+import { applyTransition, isNodeMonitor, isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
+import type { ClusterFacts } from '../cluster/facts.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';
+import { NO_NODE_LEFT } from '../faults/proxmox-ha.ts';
 import { withFate, type Finding } from '../finding.ts';
-import type { Transition } from '../observation/pacemaker-facts.ts';
+import { forecastLoss } from '../forecast/forecast.ts';
+import type { Lack } from '../forecast/pacemaker-evidence.ts';
+import type { ResourcePrediction } from '../forecast/pacemaker.ts';
 import { answerFor, type CheckResult } from './answers.ts';
-import { findCoverage } from './pacemaker-fencing.ts';
 import { removeObstacles } from './pacemaker-fixes.ts';
-import { describeScene, isServing, mergeResults } from './pacemaker-running.ts';
+import { isServing, mergeResults } from './pacemaker-running.ts';
 import {
   describeObstacles,
   distinct,
@@ -91,29 +86,57 @@ function report(cluster: PacemakerCluster, first: Casualty, all: readonly Casual
   });
 }
 
-function describeRecovery(workload: Workload, node: string, { nodes, promotedOn, startedOn }: Outcome): string {
-  if (promotedOn.length > 0) return `If ${node} failed, it would be promoted on ${listed(promotedOn)}.`;
-  return `If ${node} failed, it would ${startedOn.length > 0 ? 'start' : 'keep running'} on ${listSome(startedOn.length > 0 ? startedOn : nodes)}.`;
+/** A resource whose new node lacks something. */
+interface Stranded {
+  readonly id: string;
+  readonly node: string;
+  readonly lack: Lack;
 }
 
-function simulateLoss(cluster: PacemakerCluster, running: readonly Workload[], node: string, transition: Transition) {
-  const { status, workloads } = cluster;
-  const lost = withGuestNodes(status, [node]);
-  const outcomes = new Map(workloads.map((workload) => [workload, applyTransition(workload, transition, lost)]));
-  const placeOf = (workload: Workload): Outcome =>
-    outcomes.get(workload) ?? applyTransition(workload, transition, lost);
-  const diagnose = diagnoseIn({ ...describeScene(cluster), lost: [node], placeOf });
-  const casualties = running
-    .filter((workload) => !willServe(workload, placeOf(workload)))
-    .map((workload): Casualty => {
-      const diagnosis = diagnose(workload);
-      return { ...diagnosis, workload, node, said: placeOf(diagnosis.root).reasons };
-    });
-  return { casualties, placeOf };
+function reportLack({ lack, node }: Stranded, all: readonly Stranded[]): Finding {
+  const subjects = distinct(all.map(({ id }) => id));
+  const summary = `${listSome(subjects)} may not fail over from ${node}`;
+  return reportFault(pacemakerFault('no-failover'), {
+    message: `${summary}.`,
+    detail: lack.reason,
+    summary,
+    subjects,
+    workloads: withFate(subjects, 'unprotected'),
+    remedy: lack.remedy ?? null,
+  });
 }
 
-export function checkRecovery(cluster: PacemakerCluster): (CheckResult | Finding)[] {
+function reportLostQuorum(subjects: readonly string[]): Finding {
+  return reportFault(NO_NODE_LEFT, {
+    message: `${listSome(subjects)} cannot fail over.`,
+    detail: 'The remaining nodes would have no quorum.',
+    summary: `No failover for ${listSome(subjects)}`,
+    subjects,
+    workloads: withFate(subjects, 'unprotected'),
+    remedy: { text: 'Bring the other nodes online, or add a node or a QDevice.', needsAbsentNodes: true },
+  });
+}
+
+function describeRecovery(workload: Workload, node: string, prediction: ResourcePrediction | undefined): string {
+  if (prediction?.fate === 'promoted') return `If ${node} failed, it would be promoted on ${listed(prediction.to)}.`;
+  return prediction === undefined
+    ? `If ${node} failed, it would keep running on ${listSome(workload.nodes.filter((own) => own !== node))}.`
+    : `If ${node} failed, it would start on ${listSome(prediction.to)}.`;
+}
+
+/** Null where a finding says why it would not be recovered. */
+function answerRecovery(workload: Workload, node: string, prediction: ResourcePrediction | undefined) {
+  const { blocker, reason } = prediction ?? {};
+  if (blocker === undefined)
+    return answerFor('recovery', 'yes', [workload.id], describeRecovery(workload, node, prediction));
+  const isUnread = 'lack' in blocker && !blocker.lack.isKnown;
+  if (!isUnread && (blocker.kind === 'fencing' || blocker.kind === 'target' || blocker.kind === 'quorum')) return null;
+  return answerFor('recovery', 'unknown', [workload.id], isUnread ? reason : undefined);
+}
+
+export function checkRecovery(cluster: PacemakerCluster, facts: ClusterFacts): (CheckResult | Finding)[] {
   const { forecast, status, workloads } = cluster;
+  const isCurrent = forecast?.isCurrent === true;
   // A resource that Pacemaker is about to stop needs no recovery.
   const running = workloads.filter(
     (workload) =>
@@ -122,43 +145,51 @@ export function checkRecovery(cluster: PacemakerCluster): (CheckResult | Finding
       workload.isWanted &&
       workload.isManaged &&
       isServing(workload, workload) &&
-      (forecast?.isCurrent !== true || isServing(workload, applyTransition(workload, forecast.next))),
+      (!isCurrent || isServing(workload, applyTransition(workload, forecast.next))),
   );
-  const isSettled = status.nodes.every(({ state }) => state !== 'unclean');
+  const isRunning = new Set(running);
   const casualties: Casualty[] = [];
-  const answers = new Map<Workload, CheckResult[]>();
-  for (const { name } of status.nodes.filter((node) => status.containers?.[node.name] === undefined)) {
+  const stranded: Stranded[] = [];
+  const withoutQuorum = new Set<string>();
+  const answers = new Map<Workload, CheckResult[] | null>();
+  for (const { name, nodeId } of status.nodes.filter((node) => status.containers?.[node.name] === undefined)) {
     const hosts = withGuestNodes(status, [name]);
     const here = running.filter((workload) =>
       (workload.needsPromotion ? workload.promotedOn : workload.nodes).some((node) => hosts.includes(node)),
     );
-    const transition = isSettled ? forecast?.losses[name] : undefined;
-    const loss = transition && simulateLoss(cluster, running, name, transition);
-    // An old forecast stands only while its cause is still there, so that a finding neither flickers nor outlives its fix.
-    casualties.push(
-      ...(loss?.casualties ?? []).filter(
-        (casualty) =>
-          forecast?.isCurrent === true ||
-          isExplained(casualty) ||
-          cluster.wasReported(casualty.workload.id, 'no-failover'),
-      ),
-    );
-    const { kind } = findCoverage(cluster, name);
-    for (const workload of here.filter((candidate) => answers.get(candidate)?.[0]?.answer !== 'unknown')) {
-      const isKnown = loss !== undefined && forecast?.isCurrent === true && kind !== 'unknown';
-      answers.set(
-        workload,
-        isKnown
-          ? answerFor('recovery', 'yes', [workload.id], describeRecovery(workload, name, loss.placeOf(workload)))
-          : answerFor('recovery', 'unknown', [workload.id]),
-      );
+    if (here.length === 0 && forecast?.losses[name] === undefined) continue;
+    const loss = nodeId === null ? { nodeIds: [], remoteNodes: [name] } : { nodeIds: [nodeId] };
+    const { resources } = forecastLoss({ cluster: facts, proxmox: null, pacemaker: cluster }, loss);
+    const predictions = new Map(resources.map((prediction) => [prediction.workload, prediction]));
+    for (const { blocker, workload } of resources.filter((prediction) => isRunning.has(prediction.workload))) {
+      if (blocker?.kind === 'target' && blocker.lack.isKnown)
+        stranded.push({ id: workload.id, node: name, lack: blocker.lack });
+      if (blocker?.kind !== 'scheduler') continue;
+      const casualty = { ...blocker.diagnosis, workload, node: name, said: blocker.said };
+      // An old forecast stands only while its cause is still there, so that a finding neither flickers nor outlives its fix.
+      if (isCurrent || isExplained(casualty) || cluster.wasReported(workload.id, 'no-failover'))
+        casualties.push(casualty);
+    }
+    for (const workload of here) {
+      const prediction = predictions.get(workload);
+      if (prediction?.blocker?.kind === 'quorum') withoutQuorum.add(workload.id);
+      const before = answers.get(workload);
+      if (before === null || before?.[0]?.answer === 'unknown') continue;
+      const answer = answerRecovery(workload, name, prediction);
+      answers.set(workload, isCurrent || answer === null ? answer : answerFor('recovery', 'unknown', [workload.id]));
     }
   }
   // One ban or one standby often affects several resources.
   const causeOf = (casualty: Casualty): string =>
     `${casualty.node} ${casualty.reason.kind === 'placement' && isExplained(casualty) ? casualty.reason.obstacles.map((obstacle) => `${keyOfObstacle(obstacle)} ${obstacle.node}`).join() : casualty.root.id}`;
-  const found = [...Map.groupBy(casualties, causeOf).values()].flatMap((same) =>
-    same.slice(0, 1).map((first) => report(cluster, first, same)),
-  );
-  return [...found, ...mergeResults([...answers.values()].flat())];
+  return [
+    ...[...Map.groupBy(casualties, causeOf).values()].flatMap((same) =>
+      same.slice(0, 1).map((first) => report(cluster, first, same)),
+    ),
+    ...[...Map.groupBy(stranded, ({ lack, node }) => `${node} ${lack.reason}`).values()].flatMap((same) =>
+      same.slice(0, 1).map((first) => reportLack(first, same)),
+    ),
+    ...(withoutQuorum.size === 0 ? [] : [reportLostQuorum([...withoutQuorum])]),
+    ...mergeResults([...answers.values()].flatMap((answer) => answer ?? [])),
+  ];
 }

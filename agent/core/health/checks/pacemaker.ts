@@ -192,7 +192,7 @@ export const probePacemaker: Probe = (facts) => {
     ...checkFencing(cluster),
     ...findExcludedNodes(cluster),
     ...findOrderLoops(cluster),
-    ...(isPaused ? [] : checkRecovery(cluster)),
+    ...(isPaused ? [] : checkRecovery(cluster, facts.cluster)),
   ];
   // The HA page of our agent lists the failures of each guest, and its operations leave a guest unmanaged on purpose.
   if (cluster.isOurs) return results;

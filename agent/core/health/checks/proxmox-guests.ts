@@ -9,7 +9,8 @@ import { predictService, type Obstacle } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import type { Hindrance } from '../cluster/ha-targets.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
-import { partWithout } from '../cluster/node-loss.ts';
+import { forecastLoss } from '../forecast/forecast.ts';
+import type { GuestPrediction } from '../forecast/proxmox.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { retryGuests, restoreConfiguration } from '../faults/proxmox-ha-fixes.ts';
@@ -214,15 +215,31 @@ const COMMON_OBSTACLES: readonly Obstacle[] = ['crm', 'group', 'rule'];
 /** A fault of the node has a finding of its own, which then explains that of the guest. */
 const NODE_FAULTS: readonly Hindrance['kind'][] = ['directory', 'inactive', 'lrm', 'watchdog'];
 
+type Predict = (nodeId: number, sid: string) => GuestPrediction | undefined;
+
+/** Asks the forecast once for the failure of each node. */
+function predictIn({ cluster }: Facts, proxmox: HaScene): Predict {
+  const byNode = new Map<number, Map<string, GuestPrediction>>();
+  return (nodeId, sid) => {
+    if (!byNode.has(nodeId)) {
+      const { guests } = forecastLoss({ cluster, proxmox, pacemaker: null }, { nodeIds: [nodeId] });
+      byNode.set(nodeId, new Map(guests.map((guest) => [guest.name, guest])));
+    }
+    return byNode.get(nodeId)?.get(sid);
+  };
+}
+
 /** Null where another result says why HA would not recover the guest. */
-function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
-  const { cluster, nodes } = facts;
+function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, predict: Predict): Outcome | null {
+  const { nodes } = facts;
   if (service.wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${service.wanted}".` };
   const node = nodes.find(({ name, state }) => name === service.node && state === 'member');
   if (ha.isDisarmed || !ha.hasManager) return null;
   if (node === undefined || service.state === 'error' || service.state === 'freeze')
     return { answer: 'unknown', reason: 'HA is not running it now.' };
-  const { quorate } = partWithout(cluster, [node.nodeId]);
+  const recovery = predict(node.nodeId, service.sid);
+  if (recovery === undefined) return null;
+  const quorate = recovery.lacksQuorum !== true;
   if (!quorate || ha.nodes.every(({ name, state }) => name === node.name || state !== 'online')) {
     const reason = quorate ? 'No other node is available to HA.' : 'The remaining nodes would have no quorum.';
     const maintained = ha.nodes.find(({ name, state }) => name !== node.name && state === 'standby');
@@ -232,7 +249,6 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Out
         : bringBack('Bring the other nodes online, or add a node or a QDevice.');
     return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }
-  const recovery = predictService(ha, service, [node.name]);
   const { fate, hindered = [], isAtRisk = false, obstacle, reason = '', to } = recovery;
   if (fate === 'moves') return { answer: 'yes', reason: `HA would recover it on ${to.join(' or ')}. ${reason}`.trim() };
   if (fate === 'unknown' && !isAtRisk) return { answer: 'unknown', reason };
@@ -342,7 +358,10 @@ function collect(
   });
 }
 
-export const checkGuests = (facts: Facts, ha: HaScene): ReturnType<Probe> => [
-  ...collect('workloads', facts, ha, (service) => explainState(facts, ha, service)),
-  ...collect('recovery', facts, ha, (service) => explainRecovery(facts, ha, service)),
-];
+export function checkGuests(facts: Facts, ha: HaScene): ReturnType<Probe> {
+  const predict = predictIn(facts, ha);
+  return [
+    ...collect('workloads', facts, ha, (service) => explainState(facts, ha, service)),
+    ...collect('recovery', facts, ha, (service) => explainRecovery(facts, ha, service, predict)),
+  ];
+}

@@ -2,8 +2,8 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
-import { describeHa, type HaScene } from '../cluster/ha-scene.ts';
 import { describeHindered, isLack, listHindered } from '../cluster/ha-targets.ts';
+import type { HaScene } from '../cluster/ha-scene.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
@@ -19,6 +19,7 @@ import {
 } from '../faults/proxmox-ha.ts';
 import { adviseOnHindered } from '../faults/proxmox-recovery-fixes.ts';
 import { withFate, type Finding, type WorkloadFate } from '../finding.ts';
+import { describeProxmoxHa } from '../forecast/forecast.ts';
 import { frozenOn } from '../../tool-output/proxmox-ha.ts';
 import { valueOf } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
@@ -170,14 +171,7 @@ const reportNoManager = (facts: Facts, ha: HaScene): Finding =>
 
 export const probeProxmoxHa: Probe = (facts) => {
   const live = listProxmoxNodes(facts);
-  const ha = describeHa(
-    facts.nodes.map(({ name, nodeId, state }) => ({
-      name,
-      nodeId,
-      isMember: state === 'member',
-      observation: live.find((node) => node.nodeId === nodeId)?.observation ?? null,
-    })),
-  );
+  const ha = describeProxmoxHa(facts);
   if (ha === null) return [];
   const frozen = findFrozenGuests(facts, ha, live);
   if (ha.services.length === 0)

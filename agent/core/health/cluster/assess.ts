@@ -2,6 +2,7 @@
  * The one assessment of a cluster: its partitions, nodes, findings and verdict, from the observations of its hosts. The app gives it
  * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
  */
+import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { decidingOn, type Votes } from '../../quorum/failures.ts';
 import { treeVotes } from '../../quorum/tree-votes.ts';
 import { runChecks } from '../checks/run-checks.ts';
@@ -214,6 +215,9 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
 const isQDeviceAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
+const hasArmedWatchdog = ({ proxmoxHa, sbd }: Observation): boolean =>
+  valueOf(proxmoxHa)?.isWatchdogArmed === true || isArmed(valueOf(sbd));
+
 function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: KilledGuests | null): NodeFacts {
   const { primary } = scene;
   const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
@@ -229,6 +233,7 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     status: decideStatus(member, scene),
     hasReported: host?.isLive === true,
     inStandby,
+    ...(member.standby?.isForeign === true && { hasForeignStandby: true }),
     ...(member.offMark?.isOff === true && { isOff: true }),
     ...(member.isChanging && { isChanging: true }),
     ...((state === 'absent' || !primary.isLive) &&
@@ -238,6 +243,7 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     ...(storeFault !== undefined && { storeFault }),
     ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
     ...(entry?.isWatchdogExpiring === true && host?.isLive === true && { mayBeReset: true }),
+    ...(host !== undefined && hasArmedWatchdog(host.observation) && { isWatchdogArmed: true }),
     ...(killedAtStop !== null && { killedAtStop }),
     freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
     guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),

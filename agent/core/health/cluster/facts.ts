@@ -26,6 +26,8 @@ export interface NodeFacts {
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
   readonly inStandby?: boolean;
+  /** Its standby was set with the tools of Pacemaker, where a node may stay in standby for good. */
+  readonly hasForeignStandby?: true;
   /** It is off on purpose, and nothing contradicts that (off-nodes.ts). */
   readonly isOff?: boolean;
   /** The app or a command of our agent is changing it, so it may be absent on purpose. */
@@ -38,6 +40,8 @@ export interface NodeFacts {
   readonly storeFault?: StoreFault;
   /** The time at which its watchdog resets it, because it has lost quorum. Milliseconds since 1970. */
   readonly resetsAtMs?: number;
+  /** Its watchdog resets it if it loses quorum. */
+  readonly isWatchdogArmed?: true;
   /** It has no quorum and an armed watchdog, but the app has not seen it lose quorum. */
   readonly mayBeReset?: true;
   /** Bytes; null when unknown. */

@@ -1,6 +1,6 @@
 /** Predicts where the HA manager of Proxmox VE recovers the guests of failed nodes. The status and What if both use it. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import type { Effect, FailureForecast, NodeLoss } from '../failure-forecast.ts';
+import type { Effect } from '../forecast/effects.ts';
 import { mayChoose, rulesOf, withPartners, type PlacedService } from './ha-placement.ts';
 import type { HaScene } from './ha-scene.ts';
 import {
@@ -128,28 +128,3 @@ export function predictService(scene: Scene, service: PlacedService, lost: reado
 
 const listDisplaced = ({ services }: Scene, lost: readonly string[]): PlacedService[] =>
   services.filter(({ node, wanted }) => wanted === 'started' && lost.includes(node ?? ''));
-
-export function predictRecovery(ha: Scene, loss: NodeLoss): FailureForecast {
-  const lost = loss.lost.map(({ name }) => name);
-  const started = ha.services.filter(({ wanted }) => wanted === 'started');
-  if (started.length === 0) return { effects: [], basis: '' };
-  if (!loss.isQuorate)
-    return {
-      effects: (ha.isDisarmed ? listDisplaced(ha, lost) : started).map(({ sid }) => ({
-        name: sid,
-        fate: 'stops',
-        to: [],
-      })),
-      basis: ha.isDisarmed
-        ? 'HA is disarmed, so no watchdog resets the remaining nodes.'
-        : 'Without quorum, each node with an armed watchdog resets itself after about a minute. That also stops its other guests.',
-    };
-  return {
-    effects: listDisplaced(ha, lost).map((service) => {
-      const { fate, reason, to } = predictService(ha, service, lost);
-      return { name: service.sid, fate, to, ...(reason !== undefined && { reason }) };
-    }),
-    basis:
-      'Predicted from the HA rules. Recovery takes about two minutes. Among equal nodes, HA chooses by their load at that time.',
-  };
-}

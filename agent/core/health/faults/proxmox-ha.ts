@@ -106,7 +106,8 @@ export const NO_NODE_LEFT: Fault = {
   ...NO_RECOVERY,
   id: 'no-node-left',
   isInHeadline: true,
-  explanation: 'The failure of a node with HA guests would leave no quorum, or no node that can take them.',
+  explanation:
+    'The failure of a node with HA guests or resources would leave no quorum, or no node that can take them.',
   fixSummary: 'Bring the other nodes online or end their maintenance mode, or add a node or a QDevice.',
 };
 

@@ -56,11 +56,11 @@ export interface Scene {
 export const isSwitchedOff = ({ kind }: Reason): boolean =>
   kind === 'disabled' || kind === 'unmanaged' || kind === 'ticket' || kind === 'schedule';
 
-interface Need extends Pick<Dependency, 'id' | 'kind' | 'needsPromoted'> {
+export interface Need extends Pick<Dependency, 'id' | 'kind' | 'needsPromoted'> {
   readonly other: Workload;
 }
 
-function listNeeds({ constraints, workloads }: Scene, workload: Workload, isPromotion: boolean): Need[] {
+export function listNeeds({ constraints, workloads }: Scene, workload: Workload, isPromotion: boolean): Need[] {
   const [before] = workload.follows === undefined ? [] : withCibId(workloads, [workload.follows]);
   const declared = ofResources(constraints?.dependencies, workload.ids)
     .filter(({ isPromotedOnly }) => isPromotion || !isPromotedOnly)

@@ -3,6 +3,9 @@ import type { PacemakerResource, PacemakerStatus } from '../observation/observat
 import type { Transition } from '../observation/pacemaker-facts.ts';
 import { lookUpBy, ofResources, withId } from './lookup.ts';
 
+/** The resource agent for the guests of our agent. */
+export const GUEST_AGENT = 'ocf:ringmaster:guest';
+
 /** A resource, or a bundle with all its parts. */
 export interface Workload extends PacemakerResource {
   /** Its id in the CIB. The app calls the resource vm-100 of our agent vm:100. */

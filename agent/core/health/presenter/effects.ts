@@ -1,7 +1,7 @@
 /** Says what a fault means for this cluster: the guests or resources that it affects, or the tolerance that is lost. Pure. */
 import { counted, isOrAre } from '../../counted.ts';
-import { partWithout } from '../cluster/node-loss.ts';
 import type { Finding } from '../finding.ts';
+import { listCriticalNodes } from '../forecast/membership.ts';
 import { isDown } from '../harms.ts';
 import { listNames } from './names.ts';
 import type { ShownCluster } from './shown.ts';
@@ -50,11 +50,13 @@ function describeHalt(cluster: ShownCluster): string {
 }
 
 function describeTolerance({ facts, health }: ShownCluster): string {
-  const needed = facts.nodes.flatMap(({ name, nodeId, state }) =>
-    health.survives === 0 && state !== 'absent' && !partWithout(facts, [nodeId]).quorate ? name : [],
-  );
+  const critical = health.survives === 0 ? listCriticalNodes(facts) : [];
+  const needed = critical.map(({ name }) => name);
   if (needed.length === 0) return `Quorum now tolerates ${counted(health.survives, 'node failure')}.`;
-  return `Quorum is lost if ${needed.length > 2 ? `one of ${listNames(needed)}` : needed.join(' or ')} fails.`;
+  const lost = `Quorum is lost if ${needed.length > 2 ? `one of ${listNames(needed)}` : needed.join(' or ')} fails.`;
+  return critical.some(({ after }) => after.resets.length > 0)
+    ? `${lost} Each remaining node with an armed watchdog is then reset, with everything that runs on it.`
+    : lost;
 }
 
 /** Null unless a link of the finding is down between members, and another one connects them. */

@@ -6,7 +6,7 @@ import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Member } from '../../read-host/ask-members.ts';
-import { askFailureForecast, askForecast } from '../../read-host/ask-forecast.ts';
+import { askFailureForecast, askShutdownForecast } from '../../read-host/ask-forecast.ts';
 import { openAgentCluster } from '../addresses/agent-cluster.ts';
 import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import type { ClusterDriver, HostFiles } from '../driver.ts';
@@ -76,11 +76,13 @@ export const agentDriver: ClusterDriver = {
   configuredGuests,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
-  forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(listShells(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, false),
+  forecastFailure: ({ fleet }, clusterId, loss) => {
+    const members = fleet.cluster(clusterId).capabilities.isLive ? listShells(fleet, clusterId) : null;
+    return askFailureForecast(members, fleet.observed(clusterId), loss, false);
+  },
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const [details, rrd] = await Promise.all([
-      askForecast(listShells(fleet, clusterId), node, false),
+      askShutdownForecast(listShells(fleet, clusterId), fleet.observed(clusterId), node.nodeId, false),
       fleet
         .reachableMembers(clusterId)[0]
         ?.client?.read('.rrd')

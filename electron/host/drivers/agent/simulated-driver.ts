@@ -1,5 +1,5 @@
 /** The demo uses the driver of our agent, without the features that need a kernel, Corosync or Pacemaker. */
-import { NO_FORECAST } from '../../../../agent/core/health/failure-forecast.ts';
+import { askFailureForecast } from '../../read-host/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 
@@ -17,6 +17,6 @@ const {
 export const simulatedDriver: ClusterDriver = {
   ...simulated,
   type: 'demo',
-  forecastFailure: async () => NO_FORECAST,
+  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(null, fleet.observed(clusterId), loss, false),
   traits: { ...agentDriver.traits, realMachines: false },
 };

@@ -1,5 +1,5 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
-import { askFailureForecast, askForecast } from '../../read-host/ask-forecast.ts';
+import { askFailureForecast, askShutdownForecast } from '../../read-host/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { openAdoptedCluster } from '../addresses/adopted-cluster.ts';
 import { changeAddressesWith } from '../addresses/change-addresses.ts';
@@ -18,14 +18,21 @@ import { planPcsRename } from './pcs/rename.ts';
 import { pacemakerWorkloads } from './rolling.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
+const forecastBy = (hasPacemaker: boolean): Pick<ClusterDriver, 'askBeforeStop' | 'forecastFailure'> => ({
+  askBeforeStop: ({ fleet }, clusterId, { nodeId }) =>
+    askShutdownForecast(membersOf(fleet, clusterId), fleet.observed(clusterId), nodeId, hasPacemaker),
+  forecastFailure: ({ fleet }, clusterId, loss) => {
+    const members = fleet.cluster(clusterId).capabilities.isLive ? membersOf(fleet, clusterId) : null;
+    return askFailureForecast(members, fleet.observed(clusterId), loss, hasPacemaker);
+  },
+});
+
 /** Joins, removals and standby inspect the nodes again, and leave out the steps for Pacemaker where there is none. */
 export const corosyncAloneDriver: ClusterDriver = {
   ...adoptedDriver,
   type: 'corosync',
   expectVotes: expectVotesThrough('corosync-quorumtool -e'),
-  askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
-  forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, false),
+  ...forecastBy(false),
   haState: async () => NO_HA,
   standby: standbyThrough(requestPacemakerStandby),
 
@@ -44,9 +51,7 @@ export const pacemakerDriver: ClusterDriver = {
     runsWorkloads: true,
     standbyBy: 'Pacemaker',
   },
-  askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
-  forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, true),
+  ...forecastBy(true),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,

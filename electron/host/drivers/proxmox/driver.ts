@@ -1,4 +1,6 @@
 /** The driver of clusters of Proxmox VE, which are changed through /etc/pve and its own tools. */
+import { describeProxmoxHa } from '../../../../agent/core/health/forecast/forecast.ts';
+import { assessFacts, forecastFailure } from '../../read-host/ask-forecast.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver } from '../driver.ts';
@@ -20,7 +22,6 @@ import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts'
 import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
 import { clearHaError, pauseHa } from './ha.ts';
-import { forecastRecovery } from './ha-recovery.ts';
 import { planProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
 import { readGuestsPage, readHaPage } from './pages.ts';
@@ -52,7 +53,11 @@ export const proxmoxDriver: ClusterDriver = {
 
   expectVotes: expectVotesThrough('pvecm expected'),
   configuredGuests: ({ fleet }, clusterId) => listBootGuests(fleet, clusterId),
-  forecastFailure: async ({ fleet }, clusterId, loss) => forecastRecovery(fleet, clusterId, loss),
+  forecastFailure: async ({ fleet }, clusterId, loss) => {
+    const facts = assessFacts(fleet.observed(clusterId));
+    if (describeProxmoxHa(facts) === null) throw new Error('No node with quorum has reported the status of HA.');
+    return forecastFailure(facts, loss);
+  },
   askBeforeStop: async ({ fleet }, clusterId, node) => sanitized(await askProxmox(fleet, clusterId, node)),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   standby: standbyThrough(requestProxmoxStandby, 'maintenance mode'),

@@ -1,19 +1,20 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { ownStoragesIn } from '../../../../agent/core/guests/storages/own-storages.ts';
-import { predictRecovery } from '../../../../agent/core/health/cluster/ha-recovery.ts';
-import type { Effect, NodeLoss } from '../../../../agent/core/health/failure-forecast.ts';
+import type { Effect, NodeLoss } from '../../../../agent/core/health/forecast/effects.ts';
+import { describeScene, forecastLoss, reportForecast } from '../../../../agent/core/health/forecast/forecast.ts';
+import { shutdownOf } from '../../../../agent/core/health/forecast/membership.ts';
 import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { assessFacts } from '../../read-host/ask-forecast.ts';
 import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import { whyRefused } from './guest-progress.ts';
 import { judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
 import { whyVolumesStay, confOf, listFullReplicas } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { filesIn } from './guests.ts';
-import { describeObservedHa } from './ha-recovery.ts';
 import { serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import type { ProxmoxState } from './state.ts';
@@ -41,10 +42,11 @@ export function limitsOf(
   const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
   const replicas = listFullReplicas(files, guest).filter((node) => others.includes(node));
   const { sid } = serviceOfGuest(state.ha, guest.vmid) ?? {};
+  const recovery = effects.find(({ name }) => name === sid);
   return {
     unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
     barred: others.filter((_, index) => refusals[index] !== null),
-    canRestart: effects.some(({ fate, name }) => name === sid && fate === 'moves'),
+    ...(recovery !== undefined && { recovery }),
     ...(replicas.length > 0 && { replicas }),
     ...(unchecked.length > 0 && { unchecked }),
   };
@@ -62,8 +64,10 @@ export async function askProxmox(
   ]);
   const files = filesIn(printed);
   const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
-  const ha = describeObservedHa(fleet, clusterId);
-  const effects = ha === null ? [] : predictRecovery(ha, { lost: [lost], isQuorate: true }).effects;
+  const observed = describeScene(assessFacts(fleet.observed(clusterId)));
+  const [, shutdownPolicy] = /^ha:.*\bshutdown_policy=(\w+)/m.exec(files.get('datacenter.cfg') ?? '') ?? [];
+  const scene = { ...observed, proxmox: observed.proxmox && { ...observed.proxmox, shutdownPolicy } };
+  const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId])));
   const limits = state.guests
     .filter((guest) => guest.node === node)
     .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects)] as const);
@@ -76,7 +80,7 @@ export async function askProxmox(
  */
 const proxmoxScript = (nodes: readonly string[]): string =>
   `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
-for file in .rrd storage.cfg replication.cfg ${nodes.map((node) => `nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf`).join(' ')}; do
+for file in .rrd datacenter.cfg storage.cfg replication.cfg ${nodes.map((node) => `nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf`).join(' ')}; do
   [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
 done; exit 0`;
 

@@ -1,14 +1,14 @@
 /** Says whether a node has what a resource of Pacemaker needs to start there. The scheduler checks little of this. Pure. */
-import { familyOf } from '../conf/address.ts';
-import { canStart, type ConnectedSubnet, type Floating } from '../conf/floating-address.ts';
-import type { PacemakerCluster } from '../health/cluster/pacemaker.ts';
-import type { Remedy } from '../health/finding.ts';
-import type { GuestLack, InstalledAgent } from '../health/observation/node-needs.ts';
-import { valueOf, type Observation } from '../health/observation/observation.ts';
-import { withId } from '../health/pacemaker/lookup.ts';
-import { referredToBy, type Workload } from '../health/pacemaker/workloads.ts';
-import { quote } from '../shell-word.ts';
-import { withFullStop } from '../typography.ts';
+import { familyOf } from '../../conf/address.ts';
+import { canStart, type ConnectedSubnet, type Floating } from '../../conf/floating-address.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import type { Remedy } from '../finding.ts';
+import type { GuestLack, InstalledAgent } from '../observation/node-needs.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import { withId } from '../pacemaker/lookup.ts';
+import { GUEST_AGENT, referredToBy, type Workload } from '../pacemaker/workloads.ts';
+import { quote } from '../../shell-word.ts';
+import { withFullStop } from '../../typography.ts';
 
 export interface Lack {
   readonly kind: 'unit' | 'agent' | 'network' | 'memory' | GuestLack['kind'];
@@ -28,7 +28,7 @@ interface Target {
 }
 
 const isFloating = (agent: string): boolean => /:IPaddr2?$/.test(agent);
-const isGuest = (agent: string): boolean => agent === 'ocf:ringmaster:guest';
+const isGuest = (agent: string): boolean => agent === GUEST_AGENT;
 
 const unread = (kind: Lack['kind'], { name, observation }: Target, what: string): Lack => ({
   kind,
@@ -60,6 +60,8 @@ function describeAgent({ name, workload }: Target, kind: Lack['kind'], found: In
 function checkAgent(target: Target, agent: string): Lack | null {
   const kind = agent.startsWith('ocf:') ? 'agent' : 'unit';
   const found = valueOf(target.observation?.resourceSupport)?.agents[agent];
+  // Pacemaker has probed the resource on the node, and would not choose it without the agent. A probe proves nothing about a unit.
+  if (found === undefined && kind === 'agent') return null;
   if (found === undefined) return unread(kind, target, `has ${agent || `the agent of ${target.workload.id}`}`);
   return found.state === 'installed' ? null : describeAgent(target, kind, found);
 }
@@ -162,9 +164,6 @@ export function checkTarget(
   // The agent inside a bundle comes with its image.
   const [container] = withId(status.resources, workload.containers ?? []);
   const agent = (container ?? workload).agent ?? '';
-  const isRemote = status.nodes.some(({ name, nodeId }) => name === node && nodeId === null);
-  // Only Pacemaker reaches a remote node. Its probe there has found the agent, or the scheduler would not choose that node.
-  if (isRemote && agent.startsWith('ocf:') && !isFloating(agent)) return null;
   const target = { cluster, workload, name: cluster.nameOf(node), observation: cluster.observationOf(node) };
   const lacks = [
     checkAgent(target, agent),

@@ -1,0 +1,45 @@
+/** The answer of the forecast for the workloads. */
+import type { Span } from '../../conf/watchdogs/failure-timeline.ts';
+
+/** A loss as an HA manager sees it, after the votes were counted. */
+export interface NodeLoss {
+  /** The nodes that fail, and those that are cut off from the rest. */
+  readonly lost: readonly { readonly name: string; readonly nodeId: number; readonly isCutOff?: true }[];
+  /** The remaining nodes keep quorum. */
+  readonly isQuorate: boolean;
+  /** The nodes shut down cleanly, so they need no fencing. */
+  readonly isShutdown?: true;
+}
+
+/** A workload that keeps running where it is has none. */
+export interface Effect {
+  /** The id of a resource, or of a guest as HA writes it. */
+  readonly name: string;
+  readonly fate: 'stops' | 'unknown' | 'demoted' | 'moves' | 'promoted' | 'restarts';
+  /** The node that takes it over, or the nodes among which HA will choose. */
+  readonly to: readonly string[];
+  /** A sentence. */
+  readonly reason?: string;
+  /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either. */
+  readonly unmanaged?: 'stopped' | 'killed';
+}
+
+export interface FailureForecast {
+  readonly isQuorate: boolean;
+  /** The names of the nodes that their watchdogs reset. */
+  readonly resets: readonly string[];
+  readonly effects: readonly Effect[];
+  /** The time from the failure until HA starts the workloads that move. Missing when that is unknown. */
+  readonly restartsAfter?: Span;
+  /** Sentences on the source of the prediction, and on what it assumes. */
+  readonly basis: string;
+}
+
+/** Leaves out what only the checks need. */
+export const toEffect = ({ fate, name, reason, to, unmanaged }: Effect): Effect => ({
+  name,
+  fate,
+  to,
+  ...(reason !== undefined && { reason }),
+  ...(unmanaged && { unmanaged }),
+});

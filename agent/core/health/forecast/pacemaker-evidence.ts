@@ -1,0 +1,67 @@
+/** Gathers what the scheduler of Pacemaker takes for granted: that fencing succeeds, and that a resource starts on its new node. Pure. */
+import { describeGap, findCoverage } from '../checks/pacemaker-fencing.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import type { Remedy } from '../finding.ts';
+import type { Scene } from '../pacemaker/why-stopped.ts';
+import { GUEST_AGENT, withCibId, type Workload } from '../pacemaker/workloads.ts';
+import { checkTarget } from './pacemaker-needs.ts';
+
+/** A prerequisite that is missing. Without `isKnown`, it could not be read. */
+export interface Lack {
+  readonly isKnown: boolean;
+  /** A sentence. */
+  readonly reason: string;
+  readonly remedy?: Remedy;
+}
+
+/** The functions take Pacemaker's name of a node, and return null if nothing is missing. */
+export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedProbes'> {
+  /** no-quorum-policy; null when it is unknown. */
+  readonly quorumPolicy: string | null;
+  checkFencing(node: string): Lack | null;
+  /** `arriving`: the workloads that start there at the same time. */
+  checkTarget(workload: Workload, node: string, arriving: readonly Workload[]): Lack | null;
+}
+
+const unknown = (reason: string): Lack => ({ isKnown: false, reason });
+
+function checkFencing(cluster: PacemakerCluster | null, node: string): Lack | null {
+  const coverage = cluster === null ? null : findCoverage(cluster, node);
+  if (coverage === null || coverage.kind === 'unknown')
+    return unknown(`It is unknown whether Pacemaker can fence ${node}.`);
+  if (coverage.kind !== 'missing') return null;
+  const reason = `Pacemaker cannot fence ${node}, so it does not recover the resource. ${describeGap(coverage, node)}`;
+  return { isKnown: true, reason };
+}
+
+/** A fresh simulation has the ids of the CIB, and the observations have those of the app. */
+function checkObservedTarget(
+  cluster: PacemakerCluster | null,
+  workload: Workload,
+  node: string,
+  arriving: readonly Workload[],
+): Lack | null {
+  const [observed] = cluster === null ? [] : withCibId(cluster.workloads, [workload.cibId]);
+  if (cluster === null || observed === undefined)
+    return unknown(`It is unknown whether ${node} can start ${workload.id}.`);
+  const others =
+    workload.agent === GUEST_AGENT
+      ? withCibId(
+          cluster.workloads,
+          arriving.map(({ cibId }) => cibId),
+        )
+      : [];
+  return checkTarget(cluster, observed, node, others);
+}
+
+/** `cluster`: null when no node with quorum has reported it. */
+export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvidence {
+  const properties = cluster?.cib?.options.fencing?.properties;
+  return {
+    constraints: cluster?.cib?.constraints,
+    failedProbes: cluster?.forecast?.failedProbes,
+    quorumPolicy: properties === undefined ? null : (properties['no-quorum-policy'] ?? 'stop'),
+    checkFencing: (node) => checkFencing(cluster, node),
+    checkTarget: (workload, node, arriving) => checkObservedTarget(cluster, workload, node, arriving),
+  };
+}

@@ -1,0 +1,201 @@
+/** The forecast for the resources of Pacemaker: the answer of its scheduler, where the evidence supports each step. Pure. */
+import { describeObstacles } from '../checks/pacemaker-words.ts';
+import type { PacemakerStatus } from '../observation/observation.ts';
+import type { Transition } from '../observation/pacemaker-facts.ts';
+import { diagnoseIn, listNeeds, type Diagnose, type Diagnosis, type Scene } from '../pacemaker/why-stopped.ts';
+import {
+  applyTransition,
+  GUEST_AGENT,
+  isService,
+  willServe,
+  withGuestNodes,
+  type Outcome,
+  type Workload,
+} from '../pacemaker/workloads.ts';
+import type { Effect } from './effects.ts';
+import type { Lack, PacemakerEvidence } from './pacemaker-evidence.ts';
+
+export interface PacemakerLoss {
+  readonly status: PacemakerStatus;
+  readonly workloads: readonly Workload[];
+  /** Null when the scheduler has not answered for this loss. */
+  readonly transition: Transition | null;
+  /** Pacemaker's names of the nodes that fail or are cut off, and of those that their watchdogs reset. */
+  readonly failed: readonly string[];
+  readonly reset: readonly string[];
+  readonly isQuorate: boolean;
+  readonly isShutdown: boolean;
+}
+
+/** The step that keeps a resource from being recovered, or that could not be checked. */
+type Blocker =
+  | { readonly kind: 'quorum' | 'unanswered' }
+  | { readonly kind: 'fencing'; readonly lack: Lack }
+  /** `said`: the scheduler's own reasons. */
+  | { readonly kind: 'scheduler'; readonly diagnosis: Diagnosis; readonly said: readonly string[] }
+  /** `root`: the resource that needs it, which may be one that this resource depends on. */
+  | { readonly kind: 'target'; readonly lack: Lack; readonly root: Workload };
+
+export interface ResourcePrediction extends Effect {
+  readonly workload: Workload;
+  readonly blocker?: Blocker;
+}
+
+const NO_ACTIONS: Transition = { actions: [], fenced: [] };
+
+/** Null if it keeps running as it is. */
+function compare(workload: Workload, after: Outcome): ResourcePrediction | null {
+  const own = { name: workload.id, workload };
+  const gained = after.nodes.filter((node) => !workload.nodes.includes(node));
+  const promoted = after.promotedOn.filter((node) => !workload.promotedOn.includes(node));
+  if (after.nodes.length === 0) return { ...own, fate: 'stops', to: [] };
+  if (promoted.length > 0) return { ...own, fate: 'promoted', to: promoted };
+  if (workload.promotedOn.length > 0 && !willServe({ ...workload, needsPromotion: true }, after))
+    return { ...own, fate: 'demoted', to: [] };
+  if (gained.length > 0) return { ...own, fate: 'moves', to: gained };
+  return after.startedOn.length > 0 ? { ...own, fate: 'restarts', to: after.startedOn } : null;
+}
+
+function explainStop({ reason }: Diagnosis): Pick<Effect, 'reason'> {
+  const clause = reason.kind === 'placement' && reason.isComplete ? describeObstacles(reason.obstacles) : '';
+  if (reason.kind === 'unmanaged') return { reason: 'Pacemaker does not manage it.' };
+  return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
+}
+
+const hinder = (
+  prediction: ResourcePrediction,
+  fate: 'stops' | 'unknown',
+  reason: string,
+  blocker: Blocker,
+): ResourcePrediction => ({ ...prediction, fate, to: [], reason, blocker });
+
+type CheckTarget = (workload: Workload, node: string) => Lack | null;
+
+/** After a failed start the scheduler tries the next node, so the resource stays down for certain only if every node lacks something. */
+function checkTargets(prediction: ResourcePrediction, spare: readonly string[], check: CheckTarget) {
+  const { fate, to, workload: root } = prediction;
+  const isLastCopy = !root.isClone || root.nodes.every((node) => !spare.includes(node));
+  const lacks = fate === 'moves' && isLastCopy ? to.flatMap((node) => check(root, node) ?? []) : [];
+  const lack = lacks.find(({ isKnown }) => isKnown) ?? lacks[0];
+  if (lack === undefined) return prediction;
+  const blocker = { kind: 'target', lack, root } as const;
+  if (!lack.isKnown) return hinder(prediction, 'unknown', lack.reason, blocker);
+  return spare.every((node) => check(root, node)?.isKnown === true)
+    ? hinder(prediction, 'stops', lack.reason, blocker)
+    : hinder(prediction, 'unknown', `${lack.reason} Pacemaker may then try another node.`, blocker);
+}
+
+/** A resource does not start without those that it is ordered after or colocated with. */
+function spreadLacks(predictions: readonly ResourcePrediction[], scene: Scene): readonly ResourcePrediction[] {
+  const hindered = new Map(predictions.flatMap((own) => (own.blocker?.kind === 'target' ? [[own.workload, own]] : [])));
+  if (hindered.size === 0) return predictions;
+  const dependents = Map.groupBy(
+    predictions.flatMap((own) =>
+      own.to.length === 0
+        ? []
+        : listNeeds(scene, own.workload, own.fate === 'promoted').flatMap(({ kind, other }) =>
+            kind === 'apart' ? [] : { own, other },
+          ),
+    ),
+    ({ other }) => other,
+  );
+  for (const [needed, { blocker, fate }] of hindered)
+    for (const { own } of dependents.get(needed) ?? []) {
+      if (hindered.has(own.workload) || blocker?.kind !== 'target') continue;
+      const reason = `It depends on ${blocker.root.id}. ${blocker.lack.reason}`;
+      hindered.set(own.workload, hinder(own, fate === 'stops' ? fate : 'unknown', reason, blocker));
+    }
+  return predictions.map((own) => hindered.get(own.workload) ?? own);
+}
+
+/** Without quorum Pacemaker starts nothing, so the default policy needs no answer of the scheduler. */
+function predictUnanswered(loss: PacemakerLoss, gone: readonly string[], policy: string | null): ResourcePrediction[] {
+  const startsNothing = !loss.isQuorate && policy !== null && policy !== 'ignore';
+  return loss.workloads.flatMap((workload): ResourcePrediction | [] => {
+    const own = { name: workload.id, workload, to: [] };
+    const isHit = !loss.isQuorate || workload.nodes.some((node) => gone.includes(node));
+    if (!isService(workload) || workload.nodes.length === 0 || !isHit) return [];
+    const isGone = workload.nodes.every((node) => gone.includes(node));
+    if (startsNothing && (isGone || (policy === 'stop' && workload.isManaged)))
+      return { ...own, fate: 'stops', blocker: { kind: 'quorum' } };
+    const reason = 'The scheduler has not answered for this failure.';
+    return { ...own, fate: 'unknown', reason, blocker: { kind: startsNothing ? 'quorum' : 'unanswered' } };
+  });
+}
+
+/** systemd stops its own services at a shutdown, our agent stops its guests, and an address has nothing to lose. */
+const endsInOrder = ({ agent = '' }: Workload): boolean =>
+  agent === GUEST_AGENT || /^(systemd|service|lsb):|:IPaddr2?$/.test(agent);
+
+/** Pacemaker leaves an unmanaged resource running when it exits. One that is blocked has a failure instead. */
+function markUnmanaged(workload: Workload, prediction: ResourcePrediction | null, lost: readonly string[]) {
+  const { id: name, state, unmanagedOn = [] } = workload;
+  if (!isService(workload) || state === 'blocked' || !unmanagedOn.some((node) => lost.includes(node)))
+    return prediction;
+  if (endsInOrder(workload)) return prediction && ({ ...prediction, unmanaged: 'stopped' } as const);
+  return { ...(prediction ?? { name, workload, fate: 'unknown', to: [] }), unmanaged: 'killed' } as const;
+}
+
+/** The simulation takes every fencing for a success, but the real recovery waits for it. */
+function checkFencing({ failed }: PacemakerLoss, { fenced }: Transition, evidence: PacemakerEvidence) {
+  const lacks = failed.flatMap((node) => (fenced.includes(node) && evidence.checkFencing(node)) || []);
+  return lacks.find(({ isKnown }) => isKnown) ?? lacks[0] ?? null;
+}
+
+export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidence) {
+  const { failed, isQuorate, isShutdown, status, transition, workloads } = loss;
+  const lost = withGuestNodes(status, [...failed, ...loss.reset]);
+  if (transition === null) return { resources: predictUnanswered(loss, lost, evidence.quorumPolicy), basis: '' };
+  const fencing = checkFencing(loss, transition, evidence);
+  const isOnLost = ({ nodes }: Workload): boolean => nodes.some((node) => lost.includes(node));
+  const isStuck = (workload: Workload): boolean => fencing?.isKnown === true && isOnLost(workload);
+  const outcomes = new Map<Workload, Outcome>();
+  const placeOf = (workload: Workload): Outcome => {
+    const outcome =
+      outcomes.get(workload) ?? applyTransition(workload, isStuck(workload) ? NO_ACTIONS : transition, lost);
+    outcomes.set(workload, outcome);
+    return outcome;
+  };
+  const { constraints, failedProbes } = evidence;
+  const scene = { status, workloads, constraints, failedProbes, lost: failed, placeOf };
+  let diagnose: Diagnose | undefined;
+  const spare = status.nodes.flatMap(({ name, state }) => (state === 'online' && !lost.includes(name) ? name : []));
+  const acted = new Set(transition.actions.map(({ resource }) => resource));
+  const touched = workloads.filter(
+    (workload) =>
+      isOnLost(workload) || [...workload.instances, ...(workload.containers ?? [])].some((id) => acted.has(id)),
+  );
+  const arrivals = Map.groupBy(touched, (workload) => placeOf(workload).startedOn[0]);
+  const checkTarget: CheckTarget = (workload, node) => evidence.checkTarget(workload, node, arrivals.get(node) ?? []);
+
+  function predict(workload: Workload): ResourcePrediction | null {
+    // Before a shutdown, the administrator can still save a fence device that no other node may use.
+    const matters = isShutdown
+      ? workload.isWanted && (isService(workload) || placeOf(workload).nodes.length === 0)
+      : isService(workload);
+    const prediction = matters && workload.nodes.length > 0 ? compare(workload, placeOf(workload)) : null;
+    if (prediction === null) return null;
+    if (prediction.to.length > 0)
+      return fencing === null
+        ? checkTargets(prediction, spare, checkTarget)
+        : hinder(prediction, 'unknown', fencing.reason, { kind: 'fencing', lack: fencing });
+    if (!isQuorate && evidence.quorumPolicy !== 'ignore') return { ...prediction, blocker: { kind: 'quorum' } };
+    if (fencing !== null && isStuck(workload))
+      return { ...prediction, reason: fencing.reason, blocker: { kind: 'fencing', lack: fencing } };
+    const diagnosis = (diagnose ??= diagnoseIn(scene))(workload);
+    const blocker = { kind: 'scheduler', diagnosis, said: placeOf(diagnosis.root).reasons } as const;
+    return { ...prediction, ...explainStop(diagnosis), blocker };
+  }
+
+  // An instance that has failed may still be running, and then stops with its node.
+  const withFailed = (workload: Workload): Workload => {
+    const failedOn = (workload.failedOn ?? []).filter((node) => lost.includes(node));
+    return failedOn.length === 0 ? workload : { ...workload, nodes: [...workload.nodes, ...failedOn] };
+  };
+  const predictions = isShutdown
+    ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost) ?? [])
+    : touched.flatMap((workload) => predict(workload) ?? []);
+  const assumed = fencing === null ? transition.fenced : [];
+  const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
+  return { resources: spreadLacks(predictions, scene), basis: `Predicted by crm_simulate.${assumption}` };
+}
