@@ -3,7 +3,7 @@ import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
 import type { CheckId } from '../../agent/core/health/finding.ts';
 import { listProblems } from '../../agent/core/health/presenter/problems.ts';
-import { findWorkloadFaults } from '../../agent/core/health/presenter/workload-faults.ts';
+import { explainDown, findWorkloadFaults } from '../../agent/core/health/presenter/workload-faults.ts';
 import { steady } from '../ui/steady.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useGuests } from '../stores/guests.ts';
@@ -16,6 +16,7 @@ export const useHealth = defineStore('health', () => {
   const shown = computed(() => fleet.cluster && withGuests(fleet.cluster, guests.guests ?? [], fleet.allHosts));
   const problems = computed(() => (shown.value === null ? [] : listProblems(shown.value)));
   const workloads = steady(() => fleet.cluster && findWorkloadFaults(fleet.cluster));
+  const down = steady(() => (fleet.cluster === null ? [] : explainDown(fleet.cluster, workloads.value?.down ?? [])));
 
   /** The check that opens by itself. */
   const worst = computed(() => problems.value.find(({ tone }) => tone !== 'quiet')?.checks[0] ?? null);
@@ -37,5 +38,5 @@ export const useHealth = defineStore('health', () => {
     };
   });
 
-  return { shown, problems, workloads, worst, chosen, shownCheck, marks };
+  return { shown, problems, workloads, down, worst, chosen, shownCheck, marks };
 });

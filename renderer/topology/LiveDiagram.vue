@@ -145,7 +145,8 @@ function press(key: string, event: PointerEvent): void {
     <RemoteNodes v-if="cluster.topology.remoteNodes?.length" :nodes="cluster.topology.remoteNodes" />
     <div class="notes small-text" data-testid="ha-notes">
       <strong v-if="cluster.topology.pause !== null" class="note">{{ cluster.topology.pause }}</strong>
-      <StoppedWorkloads />
+      <StoppedWorkloads :groups="health.down" is-down />
+      <StoppedWorkloads :groups="cluster.topology.off ?? []" />
     </div>
   </div>
 </template>

@@ -1,28 +1,54 @@
 <script setup lang="ts">
-import { OctagonX } from '@lucide/vue';
-import { computed } from 'vue';
-import { useHealth } from '../health/store.ts';
+import { CircleStop, OctagonX } from '@lucide/vue';
+import { computed, shallowRef } from 'vue';
+import { nameGuests } from '../../agent/core/health/presenter/names.ts';
+import type { StoppedGroup } from '../../agent/core/health/presenter/stopped-groups.ts';
 import { useGuests } from '../stores/guests.ts';
 import { findGuest } from '../words/guest-facts.ts';
 
-/** The workloads that should run and run nowhere. No node has them, so they have a card of their own. */
-const MAX_SHOWN = 6;
+/** Workloads that run nowhere, with their reasons. No node has them, so they have a card of their own. `isDown`: they should run. */
+const { groups, isDown = false } = defineProps<{ groups: readonly StoppedGroup[]; isDown?: boolean }>();
 
-const health = useHealth();
+const MAX_GROUPS = 2;
+const MAX_NAMES = 6;
+
 const guests = useGuests();
-const down = computed(() => health.workloads?.down ?? []);
+const isOpen = shallowRef(false);
+const nameOf = (id: string): string | null => findGuest(guests.guests ?? [], id)?.name ?? null;
 const shown = computed(() =>
-  down.value.slice(0, MAX_SHOWN).map((id) => findGuest(guests.guests ?? [], id)?.name ?? id),
+  groups.slice(0, isOpen.value ? undefined : MAX_GROUPS).map(({ ids, reason }) => ({
+    chips: ids.slice(0, isOpen.value ? undefined : MAX_NAMES).map((id) => ({ id, name: nameOf(id) ?? id })),
+    reason:
+      reason &&
+      nameGuests(
+        reason,
+        ids.map((id) => ({ id, name: nameOf(id) })),
+      ),
+  })),
+);
+const hidden = computed(
+  () => groups.flatMap(({ ids }) => ids).length - shown.value.flatMap(({ chips }) => chips).length,
 );
 </script>
 
 <template>
-  <div v-if="down.length > 0" class="stopped stack-1" data-testid="stopped-workloads">
-    <strong class="row-1"><OctagonX class="icon-14" aria-hidden="true" />Not running</strong>
-    <ul class="row-1 wraps">
-      <li v-for="name in shown" :key="name" class="workload truncate">{{ name }}</li>
-      <li v-if="down.length > shown.length">+{{ down.length - shown.length }}</li>
-    </ul>
+  <div
+    v-if="groups.length > 0"
+    class="stopped stack-1"
+    :class="{ down: isDown, open: isOpen }"
+    :data-testid="isDown ? 'stopped-workloads' : 'off-workloads'"
+  >
+    <strong v-if="isDown" class="row-1"><OctagonX class="icon-14" aria-hidden="true" />Not running</strong>
+    <strong v-else class="row-1"><CircleStop class="icon-14" aria-hidden="true" />Stopped</strong>
+    <div v-for="({ chips, reason }, index) in shown" :key="index">
+      <ul class="row-1 wraps">
+        <li v-for="{ id, name } in chips" :key="id" class="workload truncate">{{ name }}</li>
+      </ul>
+      <p v-if="reason" class="reason" :title="reason">{{ reason }}</p>
+    </div>
+    <button v-if="hidden > 0 || isOpen" type="button" class="toggle" :aria-expanded="isOpen" @click="isOpen = !isOpen">
+      {{ isOpen ? 'Show fewer' : `Show ${hidden} more` }}
+    </button>
   </div>
 </template>
 
@@ -30,17 +56,56 @@ const shown = computed(() =>
 .stopped {
   max-width: 100%;
   padding: var(--gap-2);
-  border: 1px solid var(--bad);
+  border: 1px solid var(--line);
   border-radius: var(--radius-3);
+  background: var(--surface);
+  color: var(--text-muted);
+}
+
+.down {
+  border-color: var(--bad);
   background: var(--bad-soft);
   color: var(--bad);
+}
+
+.open {
+  z-index: 1;
+  max-height: 320px;
+  overflow-y: auto;
 }
 
 .workload {
   padding: 1px 6px;
   border-radius: var(--radius-1);
+  background: var(--surface-active);
+  color: var(--text);
+  font-weight: 600;
+}
+
+.down .workload {
   background: var(--bad-fill);
   color: var(--on-fill);
-  font-weight: 600;
+}
+
+.reason {
+  margin: 2px 0 0;
+}
+
+/* A long reason would reach the nodes below. */
+.stopped:not(.open) .reason {
+  display: -webkit-box;
+  overflow: hidden;
+  -webkit-box-orient: vertical;
+  -webkit-line-clamp: 3;
+}
+
+.toggle {
+  align-self: start;
+  padding: 0;
+  border: 0;
+  background: none;
+  color: inherit;
+  font: inherit;
+  text-decoration: underline;
 }
 </style>

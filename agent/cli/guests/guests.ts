@@ -91,12 +91,14 @@ async function serve(
     showWaiting: (sentence) => notice.show(sentence === null ? null : `${layout.hostname}: ${sentence}`),
   });
   const unreadable = new UnreadableFiles(ports);
+  const support = reportGuestSupport(ports);
   tree.watch(
     {
       changed: (path) => {
         care.noteChange(path);
         firewalls.noteChange(path);
         unreadable.noteChange(path);
+        support.noteChange(path);
       },
       statusChanged: () => undefined,
     },
@@ -110,7 +112,7 @@ async function serve(
     repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => resumeMigrations(ports)),
     repeat('HA', ports, lookAfterHolds(ports), HOLDS_MS),
-    repeat('failover check', ports, reportGuestSupport(ports), HOLDS_MS),
+    repeat('failover check', ports, support.look, HOLDS_MS),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
     repeat('files', ports, () => unreadable.look(), FILES_MS),
   ];

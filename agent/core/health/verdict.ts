@@ -63,12 +63,15 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
     status.isSound || !isLive
       ? [membership.headline, ...(isLive && reservation !== undefined ? [reservation] : [])]
       : composeAlarm({ facts, membership, causes, outages, reset });
+  // They are no fault, but the administrator may not know what else a switch has stopped. An outage is more urgent.
+  const sideEffects = causes.filter(({ fault }) => fault === 'dependency-off' && outages.length === 0 && !willReset);
+  const sentences = [...alarm, ...sideEffects.slice(0, 2).map(({ lead }) => lead)];
   return {
     ...status,
     survives: status.level === 'split-brain' ? 0 : membership.survives,
     checks,
-    alarm,
-    headline: describeAlarm(alarm),
+    alarm: sentences,
+    headline: describeAlarm(sentences),
     causes,
     outages,
     reset,

@@ -1,7 +1,7 @@
 /** Finds the attributes of a CIB by which an administrator has switched Pacemaker off for a resource or a node. Pure. */
 import type { Element } from '@xmldom/xmldom';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
-import type { Limits, Switch } from '../health/observation/pacemaker-settings.ts';
+import type { CibSettings, Limits, Switch } from '../health/observation/pacemaker-settings.ts';
 import { pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, valueOf } from './xml.ts';
 
@@ -35,6 +35,18 @@ export function readSwitches(cib: Element): Switch[] {
       childrenOf(state, 'transient_attributes').flatMap((set) => readOwner('transient', valueOf(state, 'uname'), set)),
     ),
   ];
+}
+
+/** "pcs resource unmanage --monitor" disables them all. One that is disabled beside an enabled one is a deliberate choice. */
+export function readDisabledMonitors(cib: Element): NonNullable<CibSettings['disabledMonitors']> {
+  const resources = childOf(childOf(cib, 'configuration'), 'resources');
+  return (resources === null ? [] : allIn(resources, 'primitive')).flatMap((primitive) => {
+    const monitors = childrenOf(childOf(primitive, 'operations'), 'op').filter(
+      (op) => valueOf(op, 'name') === 'monitor',
+    );
+    if (monitors.length === 0 || monitors.some((op) => isTrue(valueOf(op, 'enabled') || undefined, true))) return [];
+    return { resource: valueOf(primitive, 'id'), operations: monitors.map((op) => valueOf(op, 'id')) };
+  });
 }
 
 export function readLimits(cib: Element, properties: ReadonlyMap<string, string>): Limits {

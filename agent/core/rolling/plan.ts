@@ -3,6 +3,7 @@
  * node finds the cluster as it is now, and its guests find the room at home that they have left. Pure.
  */
 import { adviseOnReturn } from '../health/faults/return-advice.ts';
+import { findingText, type Finding } from '../health/finding.ts';
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import { capitalize, withFullStop } from '../typography.ts';
@@ -65,7 +66,10 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   const unexamined = checkup.ok
     ? checkup.value.silent.map(({ name, reason }) => `The health check got no response from ${name}: ${reason}`)
     : [checkup.error];
-  const objections = turns.flatMap((turn) => turn.objections);
+  const objections = [
+    ...turns.flatMap((turn) => turn.objections),
+    ...(checkup.ok ? listDoubleStarts(checkup.value.findings, order) : []),
+  ];
   const open = objections.flatMap(({ key, text }) => (request.accepts?.includes(key) === true ? [] : text));
   const obstacles = [...new Set([...turns.flatMap((turn) => turn.obstacles), ...open, ...unexamined])];
   const stuck = turns.flatMap((turn) => turn.stuck);
@@ -79,6 +83,13 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
     known: [...faultsIn(seen), ...(checkup.ok ? faultsOfCheckup(checkup.value) : [])],
   };
 }
+
+/** The run itself would cause these: it moves a service away, and the node starts it again at its boot. */
+const listDoubleStarts = (findings: readonly Finding[], order: readonly string[]): Fault[] =>
+  findings
+    .filter(({ id, severity }) => id === 'unit-enabled-at-boot' && severity !== 'info')
+    .filter(({ nodes }) => nodes.some((name) => order.includes(name)))
+    .map((found) => ({ key: found.id, text: findingText(found) }));
 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'absent')

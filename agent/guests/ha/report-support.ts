@@ -4,17 +4,14 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
-import {
-  formatGuestSupport,
-  GUEST_SUPPORT_EVERY_S,
-  GUEST_SUPPORT_NAME,
-} from '../../core/guests/reports/guest-support.ts';
+import { formatGuestSupport, GUEST_SUPPORT_NAME } from '../../core/guests/reports/guest-support.ts';
 import type { GuestLack, GuestSupport } from '../../core/health/observation/node-needs.ts';
 import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
 import type { VmSupport } from '../../core/tool-output/vm-support.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { guestFiles, storagesOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
+import { isOfGuests } from '../guests.ts';
 import { findLacks, missingPackages } from '../needs/needs.ts';
 import { ownSupport } from '../vm/node-support.ts';
 import { haGuests } from './ha-guests.ts';
@@ -22,6 +19,7 @@ import { canRunOn } from './where-it-can-run.ts';
 
 /** The question for the machine types starts QEMU twice, and its answer changes only with the packages. */
 const VM_SUPPORT_MS = 600_000;
+const EVERY_MS = 30_000;
 /** Each guest costs a read of its file, so a large cluster is checked less often. */
 const MS_PER_GUEST = 200;
 const LONGEST_MS = 80_000;
@@ -55,13 +53,14 @@ async function checkGuests(
   );
 }
 
-/** Returns a function that is to be called every few seconds. */
-export function reportGuestSupport(ports: GuestPorts): () => Promise<void> {
+/** `look` is to be called every few seconds, and `noteChange` with each path that has changed in /etc/pve. */
+export function reportGuestSupport(ports: GuestPorts) {
   const { clock, run } = ports;
   const file = join(run, GUEST_SUPPORT_NAME);
   let cib: Buffer | null = null;
   let vmids = new Set<number>();
-  let dueMs = 0;
+  let checkedMs = -Infinity;
+  let hasChanged = false;
   let kept: { readonly atMs: number; readonly support: VmSupport } | undefined;
 
   async function support(): Promise<VmSupport> {
@@ -70,20 +69,28 @@ export function reportGuestSupport(ports: GuestPorts): () => Promise<void> {
     return kept.support;
   }
 
-  return async () => {
+  async function look(): Promise<void> {
     const present = readFileOrNull(CONFIGURATION_FILE);
     if (present === null || cib?.equals(present) !== true) {
       cib = present;
       const known = vmids;
       vmids = new Set(present === null ? [] : haGuests().map(({ vmid }) => vmid));
-      if ([...vmids].some((vmid) => !known.has(vmid))) dueMs = 0;
+      if ([...vmids].some((vmid) => !known.has(vmid))) checkedMs = -Infinity;
       if (vmids.size === 0 && known.size > 0) rmSync(file, { force: true });
     }
-    if (vmids.size === 0 || clock.monotonic() < dueMs || (await ports.tree.status()) === null) return;
-    dueMs = clock.monotonic() + Math.min(LONGEST_MS, Math.max(GUEST_SUPPORT_EVERY_S * 1000, vmids.size * MS_PER_GUEST));
+    const everyMs = Math.min(LONGEST_MS, Math.max(EVERY_MS, vmids.size * MS_PER_GUEST));
+    const isDue = clock.monotonic() - checkedMs >= (hasChanged ? everyMs / 4 : everyMs);
+    if (vmids.size === 0 || !isDue || (await ports.tree.status()) === null) return;
+    [checkedMs, hasChanged] = [clock.monotonic(), false];
     const guests = await checkGuests(ports, vmids, support);
     // The administrator is about to install something.
     if (Object.values(guests).some(({ lack }) => lack?.kind === 'machine')) kept = undefined;
     replaceFile(file, formatGuestSupport(guests, uptime()), 0o600);
-  };
+  }
+
+  function noteChange(path: string): void {
+    hasChanged ||= path === '' || path === 'storage.cfg' || isOfGuests(path);
+  }
+
+  return { look, noteChange };
 }

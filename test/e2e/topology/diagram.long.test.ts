@@ -183,8 +183,23 @@ test('an outage is marked in the diagram, and the open check has its cause, effe
   const isDown = ({ health }: ClusterView): boolean =>
     health.outages.some(({ fate, id }) => id === 'vm:101' && fate === 'down');
   served.show(withCluster(listBrokenViews('proxmox').find(isDown) ?? assert.fail()));
-  await shows('stopped-workloads', /Not running\s*vm:101/);
+  await shows('stopped-workloads', /Not running\s*vm:101.*\w\./s);
   await review('service-down', true);
+});
+
+test('stopped workloads are drawn with their reasons, and raise no alarm', async () => {
+  const healthy = findHealthyView('pcs');
+  const off = [
+    { ids: ['shop-ip', 'shop-web'], reason: 'Depends on db, which is kept unpromoted by its target-role.' },
+    { ids: ['report'], reason: 'Depends on old, which is disabled.' },
+    { ids: ['old'], reason: 'Stopped by an administrator.' },
+  ];
+  served.show(withCluster({ ...healthy, topology: { ...healthy.topology, off } }));
+  await shows('off-workloads', /Stopped\s*shop-ip\s*shop-web\s*Depends on db.*target-role/s);
+  assert.equal(await at('stopped-workloads').count(), 0);
+  await review('stopped-on-purpose', true);
+  await page.getByRole('button', { name: 'Show 1 more' }).click();
+  await shows('off-workloads', /old\s*Stopped by an administrator/);
 });
 
 test('What if shows its own votes in the diagram', async () => {

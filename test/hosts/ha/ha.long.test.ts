@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
+import { explainDown, findWorkloadFaults } from '../../../agent/core/health/presenter/workload-faults.ts';
 import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';
 import { INTERRUPTED_RENAME, TWO_NODES } from '../../fixes/proofs/agent-ha.ts';
@@ -138,6 +139,23 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     );
   });
 
+  test('doctor reports a unit that is enabled at boot, or missing on the other nodes', async () => {
+    const [hp1] = hosts;
+    const place = await placeOf(hp1, 'service:ticker');
+    const others = hosts.filter(({ name }) => name !== place);
+    const onOthers = (script: string) => Promise.all(others.map((host) => host.run(script)));
+    const askAfter = async (script: string): Promise<string> => {
+      await onOthers(`${script} && systemctl daemon-reload`);
+      return (await hp1.attempt('pvecm doctor')).stdout.replaceAll(/\s+/g, ' ');
+    };
+    const enabled = await askAfter('systemctl enable ticker');
+    const missing = await askAfter('systemctl disable ticker && mv /etc/systemd/system/ticker.service /root');
+    const sound = await askAfter('mv /root/ticker.service /etc/systemd/system');
+    assert.match(enabled, /ticker\.service is enabled at boot on hp\d and hp\d/);
+    assert.match(missing, /hp\d does not have the service ticker\.service/);
+    assert.doesNotMatch(sound, /ticker\.service/);
+  });
+
   test('it moves when its host reboots, and when that loses its power', async () => {
     const place = await placeOf(hosts[0], 'service:ticker');
     const host = hosts.find(({ name }) => name === place) ?? assert.fail('it does not run');
@@ -170,8 +188,20 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     for (const host of hosts) assert.doesNotMatch((await host.attempt('cat /var/log/resets')).stdout, /hp1\n[^]*hp1/);
   });
 
-  test('while HA is paused, a reboot still shuts the machine down, and the status says that it stays stopped', async () => {
+  test('while HA is paused, a reboot still shuts the machine down, and the status says that it stays stopped', async (t) => {
     const [hp1] = hosts;
+    const settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+    const app = await appOn(lab, settings);
+    t.after(() => {
+      app.close();
+      rmSync(settings, { recursive: true });
+    });
+    const describeStopped = (): string => {
+      const [cluster] = app.snapshot().clusters;
+      return JSON.stringify(cluster && [explainDown(cluster, findWorkloadFaults(cluster).down), cluster.topology.off]);
+    };
+    await hp1.run('pvecm ha prefer service:ticker hp1');
+    assert.ok(await until(async () => (await placeOf(hp1, 'service:ticker')) === 'hp1', 60_000, 500));
     const countStops = async (): Promise<number> =>
       Number(await hp1.run('grep -c "VM 100 was stopped" /var/log/ringmaster/events.jsonl'));
     const stops = await countStops();
@@ -187,6 +217,10 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     const isNamed = async (): Promise<boolean> =>
       /vm:100.* not running\. Pacemaker does not start/.test((status = (await hp1.attempt('pvecm doctor')).stdout));
     assert.ok(await until(isNamed, 90_000, 1000), status);
+    const reason = 'Pacemaker does not start or promote resources in maintenance mode.';
+    const expected = JSON.stringify([[{ ids: ['service-ticker', 'vm:100'], reason }], []]);
+    await until(() => describeStopped() === expected, 60_000, 500);
+    assert.equal(describeStopped(), expected);
     await hp1.run('pvecm ha resume');
     assert.ok(await until(async () => (await placeOf(hp1, 'vm:100')) === 'hp1', 120_000, 500), 'it does not run');
   });

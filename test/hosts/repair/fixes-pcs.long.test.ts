@@ -10,6 +10,7 @@ import type { RepairRequest, ReviewedRepair } from '../../../electron/host/api.t
 import { waitFor } from '../../broken-states/fault.ts';
 import { waitForMembers } from '../../fixes/corosync-rig.ts';
 import { check, INSTALL_AGENT, run, runOnAll, runsOn, waitUntil, type PcsRig } from '../../fixes/pcs-rig.ts';
+import { PROOFS as NEED_PROOFS } from '../../fixes/proofs/pacemaker-needs.ts';
 import { PROOFS as NODE_PROOFS } from '../../fixes/proofs/pacemaker-nodes.ts';
 import { PROOFS as RESOURCE_PROOFS } from '../../fixes/proofs/pacemaker-resources.ts';
 import { testProofs } from '../../fixes/prove.ts';
@@ -44,7 +45,7 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     rmSync(settings, { recursive: true, force: true });
   });
 
-  testProofs(() => rig, [...RESOURCE_PROOFS, ...NODE_PROOFS]);
+  testProofs(() => rig, [...RESOURCE_PROOFS, ...NEED_PROOFS, ...NODE_PROOFS]);
 
   test('the fixes last across a restart of all nodes', async () => {
     const { nodes, power } = rig.cluster;

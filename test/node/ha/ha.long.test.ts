@@ -92,6 +92,26 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.equal(lab.run('pve1', 'pvecm log prefer').match(/done +Set the HA rule: prefer pve2 for 7311/g)?.length, 2);
   });
 
+  void test('doctor says in advance that the other nodes lack the ISO image or the bridge of a guest', async () => {
+    const place = placeOf('pve1', SHARED) ?? assert.fail();
+    const file = `/etc/pve/nodes/${place}/qemu-server/${SHARED}.conf`;
+    const ask = (): string => lab.on(place, 'pvecm doctor').out.replaceAll(/\s+/g, ' ');
+    const lacks = {
+      'ide2: local:iso/only-here.iso,media=cdrom': /cannot start vm:7310: ide2: \S+only-here\.iso does not exist/,
+      'net5: virtio=02:00:00:00:73:10,bridge=vmbr77': /cannot start vm:7310: net5: bridge 'vmbr77' does not exist/,
+    };
+    lab.run(place, `cp ${file} /root/guest.conf`);
+    try {
+      for (const [line, lack] of Object.entries(lacks)) {
+        lab.run(place, `{ cat /root/guest.conf; echo '${line}'; } > ${file}`);
+        await until(line, 60_000, () => lack.test(ask()));
+      }
+    } finally {
+      lab.run(place, `cat /root/guest.conf > ${file}`);
+    }
+    await until('no lack', 60_000, () => !ask().includes('cannot start'));
+  });
+
   void test('a node with sbd refuses a change that risks quorum, wherever it is applied', () => {
     const before = lab.run('pve1', 'cat /etc/pve/corosync.conf');
     const risky = Buffer.from(setValue(before, 'totem', 'token', '800')).toString('base64');

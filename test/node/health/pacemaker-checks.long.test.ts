@@ -139,16 +139,20 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
         <rsc_order id="o3"><resource_set id="s1"><resource_ref id="geo"/><resource_ref id="last"/></resource_set></rsc_order>`,
       attributes: [{ 'master-db': 100 }],
     });
-    assert.deepEqual([listFaults(cluster), describeTopology(cluster).stopped], [[], []]);
+    assert.deepEqual(describeTopology(cluster).stopped, []);
+    assert.deepEqual(listFaults(cluster), [
+      'info dependency-off: report is stopped, because it depends on old, which is disabled.',
+      'info dependency-off: beside and job are stopped, because they depend on fs, which is disabled.',
+    ]);
     assert.deepEqual(
       ['report', 'job', 'beside', 'db', 'geo-app', 'last'].map((id) => answerOf(cluster, 'workloads', id)),
       [
-        'off: It depends on old, which is disabled.',
-        'off: It depends on fs, which is disabled.',
-        'off: It depends on fs, which is disabled.',
-        'off: It needs the ticket site, and this site does not have it.',
-        'off: It depends on db, which needs the ticket site, and this site does not have it.',
-        'off: It depends on geo, which needs the ticket site, and this site does not have it.',
+        'off: Depends on old, which is disabled.',
+        'off: Depends on fs, which is disabled.',
+        'off: Depends on fs, which is disabled.',
+        'off: Waiting for the ticket site, which this site does not have.',
+        'off: Depends on db, which is waiting for the ticket site, which this site does not have.',
+        'off: Depends on geo, which is waiting for the ticket site, which this site does not have.',
       ],
     );
   });
@@ -163,7 +167,7 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     assert.deepEqual(listFaults(cluster), []);
     assert.match(
       answerOf(cluster, 'workloads', 'app'),
-      /^off: It depends on vip, which is kept stopped at this time by the rule/,
+      /^off: Depends on vip, which is kept stopped at this time by the rule/,
     );
   });
 

@@ -23,8 +23,8 @@ test('resources that wait for each other share their cause, whichever comes firs
   ];
   for (const both of [circle, circle.toReversed()]) {
     const cluster = assess([...both, { id: 'disk', isDisabled: true }]);
-    assert.deepEqual(listFaults(cluster), []);
-    assert.equal(answerOf(cluster, 'workloads', 'ip'), 'off: It depends on disk, which is disabled.');
+    assert.match(listFaults(cluster).join(), /^info dependency-off: (ip and web|web and ip) are stopped, [^:]*$/);
+    assert.equal(answerOf(cluster, 'workloads', 'ip'), 'off: Depends on disk, which is disabled.');
     const failed = both.map((resource) => (resource.id === 'web' ? { ...resource, failedOn: NAMES } : resource));
     const [only = '', ...others] = listFaults(assess([...failed, { id: 'disk', node: 'db1' }]));
     assert.match(only, /^error fail-count: (ip and web|web and ip) are not running: web has reached its failure limit/);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
 import { readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
+import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 import { answerOf, assessAnswers, listFaults, load } from './pacemaker-answers.ts';
 
@@ -102,8 +103,16 @@ test('what an administrator has switched off is a note at most', () => {
   const cluster = assessAnswers(load('deliberately-off'));
   assert.deepEqual(listFaults(cluster), [
     'info resource-unmanaged: legacy is unmanaged: Pacemaker does not recover it.',
+    'info dependency-off: batch-job is stopped, because it depends on batch-fs, which is disabled.',
+    'info dependency-off: report is stopped, because it depends on old, which is disabled.',
   ]);
-  assert.equal(answerOf(cluster, 'workloads', 'report'), 'off: It depends on old, which is disabled.');
+  assert.match(cluster.verdict.headline, /report is stopped, because it depends on old/);
+  assert.deepEqual(describeTopology(cluster).off, [
+    { ids: ['batch-job'], reason: 'Depends on batch-fs, which is disabled.' },
+    { ids: ['report'], reason: 'Depends on old, which is disabled.' },
+    { ids: ['old', 'batch-fs'], reason: 'Stopped by an administrator.' },
+  ]);
+  assert.equal(answerOf(cluster, 'workloads', 'report'), 'off: Depends on old, which is disabled.');
 });
 
 test('without an answer of the scheduler, recovery is unknown and raises no alarm', () => {

@@ -7,8 +7,7 @@ import { ifExists } from '../../tool-output/sections.ts';
 export const GUEST_SUPPORT_NAME = 'guest-support.json';
 export const GUEST_SUPPORT_FILE = `/run/ringmaster/${GUEST_SUPPORT_NAME}`;
 
-export const GUEST_SUPPORT_EVERY_S = 30;
-/** A check of a storage whose server is dead takes up to a minute. */
+/** The service checks at least every 80 s, and a storage whose server is dead adds up to a minute. */
 const MAX_AGE_S = 150;
 
 const report = z.object({

@@ -5,11 +5,13 @@ import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import { withEffects, withFate, type Finding } from '../finding.ts';
 import { ofResources } from '../pacemaker/lookup.ts';
+import { referredToBy } from '../pacemaker/workloads.ts';
 import { HA_FAILED } from './ha-faults.ts';
-import { cleanUp, manageResources, readmitNode } from './pacemaker-fixes.ts';
+import { cleanUp, enableMonitors, manageResources, readmitNode } from './pacemaker-fixes.ts';
 import {
   citeFailure,
   distinct,
+  idsOf,
   listFailures,
   listSome,
   pointToLog,
@@ -69,6 +71,27 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
       remedy: manageResources(cluster, [workload]),
     });
   });
+
+/** A resource without any monitor operation is the administrator's design, and a disabled one is mostly forgotten. */
+export function findDisabledMonitors(cluster: PacemakerCluster): Finding[] {
+  const ids = (cluster.cib?.options.disabledMonitors ?? []).map(({ resource }) => resource);
+  const blind = referredToBy(cluster.workloads, ids).filter(({ isManaged, isWanted }) => isManaged && isWanted);
+  if (blind.length === 0) return [];
+  const subjects = idsOf(blind);
+  const summary = `The monitoring of ${listSome(subjects)} is disabled`;
+  return [
+    reportFault(pacemakerFault('monitor-disabled'), {
+      message: `${summary}, so Pacemaker does not notice a failure.`,
+      summary,
+      subjects,
+      remedy: {
+        text: 'Enable the monitor operations again.',
+        steps: enableMonitors(cluster, blind),
+        confirmation: `Pacemaker may restart ${listSome(subjects)} if it finds a failure.`,
+      },
+    }),
+  ];
+}
 
 const ABOUT_FAILURES: readonly FaultId[] = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
 

@@ -5,7 +5,7 @@ import type { Facts } from '../cluster/facts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import type { Switch } from '../observation/pacemaker-settings.ts';
-import { withId } from '../pacemaker/lookup.ts';
+import { ofResources, withId } from '../pacemaker/lookup.ts';
 import { OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
 import { referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import { distinct, listSome, pointToLog, SHOW_SCORES, SHOW_STATUS } from './pacemaker-words.ts';
@@ -103,6 +103,22 @@ export function readmitNode(cluster: PacemakerCluster, node: string): FixStep[] 
 export const mayActOn = (what: string): string =>
   `The maintenance is finished. Pacemaker may start, stop and move ${what} again.`;
 
+const listUnmonitored = ({ cib }: PacemakerCluster, workloads: readonly Workload[]) =>
+  ofResources(
+    cib?.options.disabledMonitors,
+    workloads.flatMap(({ ids }) => ids),
+  );
+
+export const enableMonitors = (cluster: PacemakerCluster, workloads: readonly Workload[]): FixStep[] =>
+  listUnmonitored(cluster, workloads).map(({ operations, resource }) =>
+    clusterStep(
+      cluster,
+      `Enable the monitoring of ${resource}`,
+      `pcs resource manage --monitor ${quote(resource)}`,
+      operations.map((id) => `cibadmin --modify --xml-text ${quote(`<op id="${id}" enabled="true"/>`)}`).join(' && '),
+    ),
+  );
+
 export function manageResources(cluster: PacemakerCluster, workloads: readonly Workload[]): Remedy {
   const switches = (cluster.cib?.options.switches ?? []).filter(
     ({ owner, scope }) =>
@@ -111,10 +127,11 @@ export function manageResources(cluster: PacemakerCluster, workloads: readonly W
   );
   if (switches.length === 0)
     return { text: 'To end this, remove the meta attribute is-managed or maintenance, or the rule that sets it.' };
-  // Pacemaker has not monitored a resource in maintenance mode, and would treat each change since then as a failure.
-  const stale = switches.flatMap(({ name, owner, scope }) =>
-    name === 'maintenance' && scope !== 'defaults' ? owner : [],
-  );
+  // Pacemaker has not monitored these resources, and would treat each change since then as a failure.
+  const stale = distinct([
+    ...switches.flatMap(({ name, owner, scope }) => (name === 'maintenance' && scope !== 'defaults' ? owner : [])),
+    ...listUnmonitored(cluster, workloads).map(({ resource }) => resource),
+  ]);
   return {
     text: 'When the maintenance is finished, let Pacemaker manage the resources again.',
     confirmation: mayActOn(listSome(workloads.map(({ id }) => id))),
@@ -122,6 +139,7 @@ export function manageResources(cluster: PacemakerCluster, workloads: readonly W
       ...stale.map((id) => refresh(cluster, id)),
       ...(stale.length === 0 ? [] : [waitForIdle(cluster)]),
       ...switches.map((found) => removeSwitch(cluster, found)),
+      ...enableMonitors(cluster, workloads),
     ],
   };
 }

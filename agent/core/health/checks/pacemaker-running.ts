@@ -27,6 +27,7 @@ import { answerFor, type CheckResult } from './answers.ts';
 import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
 import { reportUnclean } from './pacemaker-fencing.ts';
 import { findLimitingSetting } from './pacemaker-limits.ts';
+import { describeOff, reportDependents, type SwitchedOff } from './pacemaker-off.ts';
 import { cleanUp, refresh, retryResource, restartClone, removeObstacles, reconnect } from './pacemaker-fixes.ts';
 import {
   citeFailure,
@@ -68,14 +69,6 @@ function describeStart({ forecast, status }: PacemakerCluster, workload: Workloa
   return outcome.promotedOn.length > 0
     ? `Pacemaker is promoting it on ${listed(outcome.promotedOn)}.`
     : `Pacemaker is starting it on ${listed(outcome.nodes)}.`;
-}
-
-function describeOff({ lacksPromotion, reason, root }: Diagnosis, workload: Workload): string {
-  const subject = root === workload ? 'It' : `It depends on ${root.id}, which`;
-  if (reason.kind === 'ticket') return `${subject} needs the ticket ${reason.ticket}, and this site does not have it.`;
-  if (reason.kind === 'schedule')
-    return `${subject} is kept ${lacksPromotion ? 'unpromoted' : 'stopped'} at this time by the rule ${reason.rule}.`;
-  return `${subject} is ${reason.kind === 'unmanaged' ? 'unmanaged and stopped' : lacksPromotion ? 'set to stay unpromoted' : 'disabled'}.`;
 }
 
 const describeDown = (ids: readonly string[]): string => `${listSome(ids)} ${isOrAre(ids)} not running`;
@@ -372,6 +365,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
   const unmonitored: Workload[] = [];
   const outages: Outage[] = [];
   const starting: Workload[] = [];
+  const switchedOff: SwitchedOff[] = [];
   const answer = (workload: Workload): CheckResult[] => {
     const say = (word: 'off' | 'unknown' | 'yes', message: string) =>
       answerFor('workloads', word, [workload.id], message);
@@ -394,9 +388,15 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       ? { root: workload, lacksPromotion: false, reason: { kind: 'placement', obstacles: [], isComplete: false } }
       : diagnose(workload);
     const { reason, root } = diagnosis;
-    if (root.state !== 'blocked' && isSwitchedOff(reason)) return say('off', describeOff(diagnosis, workload));
+    if (root.state !== 'blocked' && isSwitchedOff(reason)) {
+      // Our agent takes a guest from Pacemaker for a backup or a migration, and nobody has stopped that one.
+      const isHeld = cluster.isOurs && root === workload && !workload.isManaged && !status.isPaused;
+      const off = { ...diagnosis, workload, ...(isHeld && { reason: { kind: 'unmanaged' } as const }) };
+      switchedOff.push(off);
+      return say('off', describeOff(off));
+    }
     if (isNodeMonitor(workload) && (lacksNodes(diagnosis) || reason.kind === 'fencing'))
-      return say('off', 'It only monitors the nodes, and none is available.');
+      return say('off', 'No node is available to monitor.');
     if (status.stopsAll === true && !isBlocked) return say('off', 'stop-all-resources is set.');
     const awaited = isBlocked ? undefined : findAwaitedConnection(cluster, diagnosis, unreached);
     if (awaited !== undefined) {
@@ -423,6 +423,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
   const stranded = others.filter(isRemoteLost);
   return [
     ...answers,
+    ...reportDependents(switchedOff),
     ...findDelayedStarts(cluster, starting),
     ...reportUnclean(
       cluster,

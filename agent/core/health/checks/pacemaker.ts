@@ -11,12 +11,18 @@ import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep, Remedy } from '../finding.ts';
 import type { Probe } from './answers.ts';
 import { HA_NOT_RUNNING, HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
-import { findExcludedNodes, findFailedUnmanaged, findRecoveredFailures } from './pacemaker-failures.ts';
+import {
+  findDisabledMonitors,
+  findExcludedNodes,
+  findFailedUnmanaged,
+  findRecoveredFailures,
+} from './pacemaker-failures.ts';
 import { findOrderLoops } from './pacemaker-limits.ts';
 import { checkFencing } from './pacemaker-fencing.ts';
 import { mayActOn, setProperty, resumeNode, manageResources } from './pacemaker-fixes.ts';
 import { checkRecovery } from './pacemaker-recovery.ts';
 import { checkRunning, describeScene, isServing } from './pacemaker-running.ts';
+import { findEnabledUnits } from './pacemaker-units.ts';
 import { idsOf, listSome, listUnprotected, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 
 function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[] {
@@ -192,6 +198,8 @@ export const probePacemaker: Probe = (facts) => {
     ...checkFencing(cluster),
     ...findExcludedNodes(cluster),
     ...findOrderLoops(cluster),
+    ...findEnabledUnits(cluster),
+    ...findDisabledMonitors(cluster),
     ...(isPaused ? [] : checkRecovery(cluster, facts.cluster)),
   ];
   // The HA page of our agent lists the failures of each guest, and its operations leave a guest unmanaged on purpose.

@@ -166,7 +166,37 @@ const ENTRIES = {
     ...OFF,
     explanation: 'Pacemaker does not manage a resource, and so does not recover it.',
     fixSummary:
-      'When the maintenance is finished, start *Repair* from the finding. It removes the meta attribute `is-managed` or `maintenance`. If a rule sets the attribute, remove that rule by hand.',
+      'When the maintenance is finished, start *Repair* from the finding. It removes the meta attribute `is-managed` or `maintenance`, and enables the monitor operations that are disabled. If a rule sets the attribute, remove that rule by hand.',
+  },
+  'monitor-disabled': {
+    check: 'workloads',
+    needs: ['pacemaker'],
+    healthCheck: 'too',
+    severity: 'warning',
+    impact: 'advice',
+    explanation:
+      'All monitor operations of a managed resource are disabled, so Pacemaker does not notice when it fails. `pcs resource manage` without `--monitor` leaves this behind after `pcs resource unmanage --monitor`.',
+    fixSummary: 'Start *Repair* from the finding. It enables the monitor operations.',
+  },
+  'dependency-off': {
+    check: 'workloads',
+    needs: ['pacemaker'],
+    severity: 'info',
+    impact: 'advice',
+    explanation:
+      'A resource is stopped only because it depends on one that an administrator has stopped, or keeps unpromoted with `target-role`.',
+    fixSummary: 'If this is intended, do nothing. Otherwise start or promote the resource that the finding names.',
+  },
+  'unit-enabled-at-boot': {
+    check: 'reboot',
+    needs: ['pacemaker'],
+    healthCheck: 'too',
+    severity: 'warning',
+    impact: 'redundancy',
+    isLasting: true,
+    explanation:
+      'A service that Pacemaker manages is also enabled at boot. A node that reboots starts it, although it is already running on another node. For a clone, this is only a note.',
+    fixSummary: '*Repair* runs `systemctl disable` on each node, which does not stop the service.',
   },
   'fencing-disabled': {
     ...NO_FENCING,

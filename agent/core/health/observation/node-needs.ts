@@ -8,6 +8,8 @@ export interface InstalledAgent {
   readonly name: string;
   /** The init system starts it at boot, whatever Pacemaker decides. */
   readonly startsAtBoot?: true;
+  /** The unit file, if it is outside of systemd's directories. Only for a unit that starts at boot. */
+  readonly linkedFrom?: string;
 }
 
 export interface ResourceSupport {

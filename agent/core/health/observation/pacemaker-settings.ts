@@ -33,6 +33,8 @@ export interface Limits {
 export interface CibSettings {
   readonly limits?: Limits;
   readonly switches?: readonly Switch[];
+  /** The resources whose monitor operations are all disabled, with the ids of these. */
+  readonly disabledMonitors?: readonly { readonly resource: string; readonly operations: readonly string[] }[];
   readonly exclusions?: Exclusions;
   /** By the id of each resource with a floating address. It has one entry for each interface that its rules may choose. */
   readonly floating?: Readonly<Record<string, readonly Floating[]>>;

@@ -122,7 +122,7 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
             ? doubt && nameGuests(doubt, cluster.guests ?? [])
             : id === 'quorum'
               ? describeTolerance(cluster)
-              : null;
+              : (problems.find(({ finding }) => finding.fault === 'dependency-off')?.finding.lead ?? null);
     const times = [...check.results.map(({ measuredMs }) => measuredMs), cluster.asOfMs].flatMap((ms) => ms ?? []);
     const measuredMs = state === 'passed' && times.length > 0 ? Math.min(...times) : null;
     return {

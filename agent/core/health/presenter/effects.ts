@@ -127,6 +127,8 @@ function describeOutage({ workloads = [] }: Finding, { health }: ShownCluster): 
 export function describeHarm(found: Finding, cluster: ShownCluster): string | null {
   const { check = 'quorum', fault, impact, nodes, resets = [], subjects = [] } = found;
   if (fault === 'state-unknown') return 'The app cannot tell whether the cluster has quorum, or what is running.';
+  if (fault === 'unit-enabled-at-boot' && impact !== 'advice')
+    return `${listNames(subjects)} may run twice after a reboot, which can corrupt data.`;
   if (impact === 'data') return describeDataRisk(found, cluster);
   if (resets.length > 0) {
     const running = listRunning(resets, cluster);

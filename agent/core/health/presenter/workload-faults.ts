@@ -1,5 +1,7 @@
 /** The workloads that the diagram marks, from the outages of the verdict. Pure. */
+import { withEffects } from '../finding.ts';
 import { isDoubleStart, isDown } from '../harms.ts';
+import { groupByReason, type StoppedGroup } from './stopped-groups.ts';
 import { distinct } from './names.ts';
 import type { AssessedCluster } from './shown.ts';
 
@@ -27,4 +29,21 @@ export function findWorkloadFaults({ facts, health, topology }: AssessedCluster)
     failing: outages.flatMap((outage) => (isDoubleStart(outage) || isDown(outage) ? [] : outage.id)),
     managed,
   };
+}
+
+/** Groups the workloads that are down by their cause, the most harmful first. */
+export function explainDown({ health }: AssessedCluster, down: readonly string[]): StoppedGroup[] {
+  const reasons = new Map<string, string>();
+  const note = (ids: readonly string[], reason: string): void => {
+    for (const id of ids) if (!reasons.has(id)) reasons.set(id, reason);
+  };
+  for (const { cause, lead, severity, workloads = [] } of health.causes.flatMap(withEffects))
+    note(
+      workloads.flatMap(({ fate, id }) => (fate === 'unprotected' || severity === 'info' ? [] : id)),
+      cause ?? lead,
+    );
+  const results = health.checks.find(({ id }) => id === 'workloads')?.results ?? [];
+  for (const { message, subjects } of results) if (message !== undefined) note(subjects, message);
+  if (health.level === 'read-only') note(down, 'The cluster has no quorum.');
+  return groupByReason(down.map((id) => ({ id, reason: reasons.get(id) ?? null })));
 }

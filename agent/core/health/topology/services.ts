@@ -6,6 +6,8 @@ import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/
 import { describeGap, findCoverage, isUnconfigured, type Coverage } from '../checks/pacemaker-fencing.ts';
 import { readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import type { StoppedGroup } from '../presenter/stopped-groups.ts';
+import { listOffGuests, listOffResources } from './switched-off.ts';
 
 interface NodeResource {
   /** The id of a resource, or `vm:100`. */
@@ -38,6 +40,7 @@ interface Services {
   readonly remoteNodes?: readonly RemoteNode[];
   readonly pause: string | null;
   readonly stopped: readonly string[];
+  readonly off: readonly StoppedGroup[];
   ofNode(node: AssessedNode): NodeServices;
 }
 
@@ -90,6 +93,7 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
     stopped: main.resources.flatMap(({ bundle, id, isWanted }) =>
       knowsAll && isWanted && !isPlaced(id) && !off.includes(bundle ?? id) ? id : [],
     ),
+    off: main.dc === null ? [] : listOffResources(assessment, main),
     remoteNodes: main.nodes.flatMap(({ name, nodeId, state }) =>
       nodeId === null ? { ...describe(main, name, null), name, container: main.containers?.[name] ?? null, state } : [],
     ),
@@ -117,7 +121,8 @@ const WATCHDOG = {
   },
 };
 
-function describeProxmox({ partitions }: Assessment, placements: readonly Placement[]): Services {
+function describeProxmox(assessment: Assessment, placements: readonly Placement[]): Services {
+  const { partitions } = assessment;
   // Only a quorate node has the current status of the manager.
   const quorate = partitions.filter((partition) => partition.quorate).flatMap(({ reporters }) => reporters);
   const manager = quorate.flatMap(({ observation }) => valueOf(observation.proxmoxHa)?.manager ?? [])[0];
@@ -125,6 +130,7 @@ function describeProxmox({ partitions }: Assessment, placements: readonly Placem
   return {
     pause: manager?.disarm ? 'HA disarmed' : null,
     stopped: [],
+    off: listOffGuests(assessment, placements),
     ofNode({ host, name, state }) {
       const ha = host?.isLive === true ? valueOf(host.observation.proxmoxHa) : null;
       return {

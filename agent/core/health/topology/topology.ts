@@ -11,6 +11,7 @@ import { dialectOf } from '../observation/versions.ts';
 import type { NodeCabling } from './cabling.ts';
 import { findCabling } from './node-cabling.ts';
 import { describeServices, type NodeServices, type RemoteNode } from './services.ts';
+import type { StoppedGroup } from '../presenter/stopped-groups.ts';
 
 interface NodeTopology extends NodeServices {
   readonly nodeId: number;
@@ -26,6 +27,8 @@ export interface Topology {
   readonly pause: string | null;
   /** The resources that should run, and run on no reachable node. */
   readonly stopped: readonly string[];
+  /** The HA workloads that are stopped on purpose, or because they depend on such a one. */
+  readonly off?: readonly StoppedGroup[];
   readonly nodes: readonly NodeTopology[];
   readonly remoteNodes?: readonly RemoteNode[];
 }

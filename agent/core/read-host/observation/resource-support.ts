@@ -40,7 +40,9 @@ for agent in $agents; do
   esac
   case $agent in systemd:* | service:*) ;; *) continue ;; esac
   case $type in *@ | *@.service) continue ;; *.service | *.socket | *.mount | *.timer | *.path) ;; *) type=$type.service ;; esac
-  echo "unit $agent $type"
+  link=
+  [ ! -L "/etc/systemd/system/$type" ] || link=$(readlink -f "/etc/systemd/system/$type")
+  printf '%s\\n' "unit $agent $type $link"
   set -- "$@" "$type"
 done
 if [ -n "$has_addresses" ] && links=$(ip -o link) && routes=$(ip -o -4 route list scope link); then
@@ -61,12 +63,14 @@ const UNIT_STATES: Readonly<Record<string, InstalledAgent['state']>> = {
   masked: 'masked',
 };
 
-function readUnit(name: string, block: string): InstalledAgent {
+function readUnit(name: string, link: string, block: string): InstalledAgent {
   const [load = '', boot = ''] = ['LoadState', 'UnitFileState'].map(
     (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1],
   );
   const state = UNIT_STATES[load] ?? 'broken';
-  return { state, name, ...(state === 'installed' && boot === 'enabled' && { startsAtBoot: true }) };
+  if (state !== 'installed' || boot !== 'enabled') return { state, name };
+  const isLinked = link !== '' && !/^(\/etc|\/run|(\/usr(\/local)?)?\/lib)\/systemd\/system\//.test(link);
+  return { state, name, startsAtBoot: true, ...(isLinked && { linkedFrom: link }) };
 }
 
 function readSubnet([destination = '', ...words]: readonly string[]): ConnectedSubnet | [] {
@@ -89,9 +93,9 @@ export function readResourceSupport(text: string): ResourceSupport {
   );
   // systemctl answers in the order of its arguments, and ends at the first one that it rejects.
   const blocks = shown.split(/\n\n+/).filter((block) => block.includes('LoadState='));
-  for (const [index, [agent = '', name = '']] of rowsOf('unit').entries()) {
+  for (const [index, [agent = '', name = '', ...link]] of rowsOf('unit').entries()) {
     const block = blocks[index];
-    const unit = block === undefined ? undefined : readUnit(name, block);
+    const unit = block === undefined ? undefined : readUnit(name, link.join(' '), block);
     // The class "service" takes an init script or a unit.
     const hasScript = agents.get(agent)?.state === 'installed';
     if (unit !== undefined && !(hasScript && unit.state === 'missing')) agents.set(agent, unit);

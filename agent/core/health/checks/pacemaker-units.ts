@@ -1,0 +1,73 @@
+/** Finds the services that Pacemaker manages, and that the init system starts at boot too. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import { reportFault } from '../faults/fault.ts';
+import { pacemakerFault } from '../faults/pacemaker.ts';
+import type { Finding, FixStep } from '../finding.ts';
+import type { InstalledAgent } from '../observation/node-needs.ts';
+import { valueOf } from '../observation/observation.ts';
+import { distinct, idsOf, listSome } from './pacemaker-words.ts';
+
+/** systemctl passes the name of an init script on to update-rc.d or chkconfig. */
+const unitOf = ({ name }: InstalledAgent): string => name.replace(/^.*\//, '');
+
+/** "systemctl disable" also removes the link to a unit file that is outside of systemd's directories. */
+function listSteps(node: string, units: readonly InstalledAgent[]): FixStep[] {
+  const names = distinct(units.map(unitOf));
+  const links = distinct(units.flatMap(({ linkedFrom }) => linkedFrom ?? []));
+  return [
+    { node, title: `Do not start ${listSome(names)} at boot`, command: `systemctl disable ${quoteAll(names)}` },
+    ...links.map((path) => ({ node, title: `Link ${path} again`, command: `systemctl link ${quote(path)}` })),
+  ];
+}
+
+export function findEnabledUnits({ nameOf, observationOf, status, workloads }: PacemakerCluster): Finding[] {
+  const nodes = status.nodes.map(({ name }) => ({
+    node: nameOf(name),
+    agents: valueOf(observationOf(name)?.resourceSupport)?.agents ?? {},
+  }));
+  // Pacemaker only watches an unmanaged resource, so something else has to start it.
+  const enabled = workloads
+    .filter(
+      ({ agent = '', bundle, isManaged }) => !agent.startsWith('ocf:') && !bundle && (isManaged || status.isPaused),
+    )
+    .flatMap((workload) =>
+      nodes.flatMap(({ agents, node }) => {
+        const unit = agents[workload.agent ?? ''];
+        return unit?.startsAtBoot ? { node, unit, workload } : [];
+      }),
+    );
+  return [...Map.groupBy(enabled, ({ workload }) => workload.isClone)].map(([isClone, same]) => {
+    const byNode = [...Map.groupBy(same, ({ node }) => node)];
+    const names = byNode.map(([node]) => node);
+    const units = distinct(same.map(({ unit }) => unitOf(unit)));
+    const it = units.length === 1 ? 'it' : 'them';
+    const summary = `${listSome(units)} ${isOrAre(units)} enabled at boot`;
+    return reportFault(pacemakerFault('unit-enabled-at-boot'), {
+      message: `${summary} on ${listSome(names)}, although Pacemaker manages ${it}.`,
+      detail: isClone
+        ? `After a reboot, the node starts ${it} regardless of the constraints and of a standby.`
+        : 'After a reboot, the node starts a second copy.',
+      summary,
+      // A clone is meant to run on several nodes.
+      ...(isClone && { severity: 'info' }),
+      nodes: names,
+      subjects: distinct(idsOf(same.map(({ workload }) => workload))),
+      evidence: byNode.map(([node, own]) => ({
+        node,
+        text: `Enabled: ${listed(distinct(own.map(({ unit }) => unitOf(unit))))}.`,
+      })),
+      remedy: {
+        text: `Disable ${it}, so that only Pacemaker starts ${it}. This stops nothing that is running.`,
+        steps: byNode.flatMap(([node, own]) =>
+          listSteps(
+            node,
+            own.map(({ unit }) => unit),
+          ),
+        ),
+      },
+    });
+  });
+}
