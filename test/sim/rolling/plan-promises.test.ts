@@ -1,6 +1,7 @@
 /** Tests that a run does only what its plan has checked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { finding } from '../../../agent/core/health/finding.ts';
 import { ok } from '../../../agent/core/result.ts';
 import { makePlan } from '../../../agent/core/rolling/lead.ts';
 import { readStoredRun, storedText } from '../../../agent/core/rolling/stored.ts';
@@ -123,4 +124,14 @@ test('a guest that HA would stop together with another one is a question of its 
     nodes[0]?.guests.map(({ way }) => way),
     ['shut-down', 'shut-down', 'shut-down'],
   );
+});
+
+test('a run does not begin unasked while a managed unit is enabled at boot on one of its nodes', async () => {
+  const world = new World({ nodes: 3 });
+  const id = 'unit-enabled-at-boot';
+  world.findings = [finding(id, 'warning', 'shop.service is enabled at boot on pve1.', { nodes: ['pve1'] })];
+  const { isPossible, obstacles } = await planOf(world, FIRST);
+  assert.deepEqual([isPossible, obstacles], [false, ['shop.service is enabled at boot on pve1.']]);
+  assert.ok((await planOf(world, { ...FIRST, accepts: [id] })).isPossible);
+  assert.ok((await planOf(world, { nodes: ['pve2'] })).isPossible);
 });

@@ -6,7 +6,7 @@ import { formatGuestSupport } from '../../../agent/core/guests/reports/guest-sup
 import { findCoverage } from '../../../agent/core/health/checks/pacemaker-fencing.ts';
 import { findPacemaker } from '../../../agent/core/health/cluster/pacemaker.ts';
 import type { GuestSupport } from '../../../agent/core/health/observation/node-needs.ts';
-import { assessAnswers, load } from './pacemaker-answers.ts';
+import { assessAnswers, listFaults, load } from './pacemaker-answers.ts';
 import { formatCib, formatMonitor, type Invented } from './invented-pacemaker.ts';
 
 const clusterOf = (answers: Record<string, string>) =>
@@ -102,6 +102,41 @@ test('a node cannot be fenced by a device that has failed on all other nodes, un
   const watchdog = { 'stonith-watchdog-timeout': '10' };
   assert.equal(listGaps(dead, { sbd: 'sbd-runs\n' }, watchdog), 'covered covered covered');
   assert.equal(listGaps(dead, { sbd: 'sbd-file\n' }, watchdog), 'failed failed failed');
+});
+
+test('a device that only an offline node may use is a finding', () => {
+  const resources = [
+    { id: 'power', agent: 'stonith:fence_x' },
+    { id: 'shop', agent: 'systemd:shop' },
+  ];
+  const monitor = formatMonitor(resources)
+    .replace('id="3" online="true"', 'id="3" online="false"')
+    .replace('<failures>', '<bans><ban id="b" resource="power" node="db2"/></bans>$&');
+  assert.deepEqual(
+    listFaults(assessAnswers({ monitor, cib: formatCib(resources) })).filter((line) => line.includes('fence')),
+    ['warning node-unfenceable: Pacemaker cannot fence db1 while other nodes are offline.'],
+  );
+});
+
+test('a unit that is enabled at boot is a warning, unless it is unmanaged or a clone', () => {
+  const resources = [{ id: 'shop', agent: 'systemd:shop' }];
+  const listBootFaults = (boot: string, edit = (monitor: string) => monitor): string[] =>
+    assessAnswers({
+      monitor: edit(formatMonitor(resources)),
+      cib: formatCib(resources),
+      'resource-support': `unit systemd:shop shop.service\nunits\nLoadState=loaded\nUnitFileState=${boot}\n`,
+    }).findings.flatMap(({ fault, severity }) => (fault === 'unit-enabled-at-boot' ? severity : []));
+  assert.deepEqual(listBootFaults('enabled'), ['warning']);
+  assert.deepEqual(listBootFaults('disabled'), []);
+  assert.deepEqual(listBootFaults('static'), []);
+  assert.deepEqual(
+    listBootFaults('enabled', (text) => text.replace('managed="true"', 'managed="false"')),
+    [],
+  );
+  assert.deepEqual(
+    listBootFaults('enabled', (text) => text.replace(/<resource .*<\/resource>/, '<clone id="c">$&</clone>')),
+    ['info'],
+  );
 });
 
 test('the recorded device that refuses the login fences no node', () => {

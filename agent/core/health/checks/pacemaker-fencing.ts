@@ -298,6 +298,29 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   ];
 }
 
+/** Constraints allow a fence device only on nodes that are offline now. */
+function findUnreached(cluster: PacemakerCluster): Finding[] {
+  const unreached = cluster.status.nodes.flatMap(({ name, state }) => {
+    const coverage = findCoverage(cluster, name);
+    if (state === 'offline' || coverage.kind !== 'missing' || coverage.gap !== 'offline') return [];
+    return { node: cluster.nameOf(name), text: describeGap(coverage, name) };
+  });
+  const nodes = unreached.map(({ node }) => node);
+  if (nodes.length === 0) return [];
+  return [
+    reportFault(pacemakerFault('node-unfenceable'), {
+      message: `Pacemaker cannot fence ${listSome(nodes)} while other nodes are offline.`,
+      severity: 'warning',
+      nodes,
+      evidence: unreached,
+      remedy: {
+        text: 'Bring the other nodes online, or allow the fence device on a node that is online.',
+        needsAbsentNodes: true,
+      },
+    }),
+  ];
+}
+
 function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
   // A device may also work only on the node that it is to fence.
   const needed = listFenceTargets(cluster).flatMap((name) => {
@@ -380,7 +403,12 @@ export function checkFencing(cluster: PacemakerCluster): Finding[] {
   const setUp = `Configure a fence device for every node, test it, and set ${property}=true.`;
   const resources = workloads.filter(isService).length;
   const found = cib.options.isFencingEnabled
-    ? [...findUnfenceable(cluster), ...findBrokenDevices(cluster), ...findPastFailures(cluster)]
+    ? [
+        ...findUnfenceable(cluster),
+        ...findUnreached(cluster),
+        ...findBrokenDevices(cluster),
+        ...findPastFailures(cluster),
+      ]
     : [
         reportFault(pacemakerFault('fencing-disabled'), {
           message:

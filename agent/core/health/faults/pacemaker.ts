@@ -151,9 +151,10 @@ const ENTRIES = {
   },
   'no-failover': {
     ...NO_RECOVERY,
-    explanation: 'The scheduler would not recover a resource if its node failed.',
+    explanation:
+      'The scheduler would not recover a resource if its node failed, or the new node lacks something that the resource needs.',
     fixSummary:
-      'Check the scores, the constraints and the capacity of the other nodes with `crm_simulate --live-check --show-scores`. If the finding names a rule, a failed probe or a loop of order constraints, correct that.',
+      'If the finding names something that a node lacks, such as a unit, a network or a storage, provide it there. *Repair* unmasks a masked unit. Otherwise check the scores, the constraints and the capacity of the other nodes with `crm_simulate --live-check --show-scores`. If the finding names a rule, a failed probe or a loop of order constraints, correct that.',
   },
   'resource-pinned': {
     ...OFF,
@@ -205,9 +206,9 @@ const ENTRIES = {
   },
   'node-unfenceable': {
     ...NO_FENCING,
-    explanation: 'Neither a fence device nor a watchdog covers a node.',
+    explanation: 'Neither a fence device nor a watchdog covers a node, or only offline nodes may use its fence device.',
     fixSummary:
-      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair* does this if it is clear which device is meant.",
+      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair* does this if it is clear which device is meant. If the nodes that may use the device are offline, bring one online.",
   },
   'fence-device-failed': {
     ...NO_FENCING,
