@@ -1,5 +1,4 @@
 /** Checks in advance whether this node could take over each HA guest. The forecast of a failure reads the result. */
-import { rmSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
@@ -76,7 +75,6 @@ export function reportGuestSupport(ports: GuestPorts) {
       const known = vmids;
       vmids = new Set(present === null ? [] : haGuests().map(({ vmid }) => vmid));
       if ([...vmids].some((vmid) => !known.has(vmid))) checkedMs = -Infinity;
-      if (vmids.size === 0 && known.size > 0) rmSync(file, { force: true });
     }
     const everyMs = Math.min(LONGEST_MS, Math.max(EVERY_MS, vmids.size * MS_PER_GUEST));
     const isDue = clock.monotonic() - checkedMs >= (hasChanged ? everyMs / 4 : everyMs);
