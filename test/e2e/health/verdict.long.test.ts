@@ -48,7 +48,8 @@ function saysTheTruth(demo: DemoApp, { cards, centres: [centre = ''], strip }: S
   const part = largestPart(demo);
   if (part.length === 0) return strip.startsWith('Unreachable');
   if (!centre.includes(`${part.length} of ${cards.length} votes`)) return false;
-  if (part.length * 2 <= cards.length) return strip.startsWith('Read-only') && centre.startsWith('No quorum');
+  if (part.length * 2 <= cards.length)
+    return /(^|\. )(Read-only|The cluster is read-only)/.test(strip) && centre.startsWith('No quorum');
   const inRing = cards
     .filter(({ words }) => !/^(Offline|Fenced|Stopped|Cut off|Standby|Unknown)/.test(words))
     .map(({ name }) => name);

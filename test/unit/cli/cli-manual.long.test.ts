@@ -100,7 +100,8 @@ describe('the manual', () => {
 
   test('names only labels that the app has', () => {
     const project = join(MANUAL_FOLDER, '../..');
-    const code = globSync(['{renderer,electron}/**/*.{ts,vue}', 'agent/core/health/finding.ts'], { cwd: project })
+    const ofCore = ['agent/core/health/{finding,cluster/node-state}.ts', 'agent/core/repair/offer.ts'];
+    const code = globSync(['{renderer,electron}/**/*.{ts,vue}', ...ofCore], { cwd: project })
       .map((file) => readFileSync(join(project, file), 'utf8'))
       .join('\n')
       .replace(/\s+/g, ' ');
