@@ -113,7 +113,7 @@ fails('Pacemaker may not import Proxmox VE', 'proxmox-and-pacemaker-stay-apart',
   'electron/host/drivers/proxmox/ha.ts': 'export const ha = 1;\n',
   'electron/host/drivers/pacemaker/ha.ts': "import '../proxmox/ha.ts';\n",
 });
-fails('what reads a host may not know a driver', 'host-inspect-knows-no-folder-above-it', {
+fails('what reads a host may not know a driver', 'host-read-host-knows-no-folder-above-it', {
   'electron/host/drivers/adopted/plan.ts': 'export const plan = 1;\n',
   'electron/host/read-host/ask.ts': "import '../drivers/adopted/plan.ts';\n",
 });
