@@ -44,7 +44,11 @@ function formatResource({ id, isDisabled = false, node }: InventedResource, agen
   return `<resource id="${id}" resource_agent="${agent}" managed="true" ${isDisabled ? 'target_role="Stopped" ' : ''}${state}</resource>`;
 }
 
-function formatMonitor(resources: readonly InventedResource[]): string {
+function formatMonitor(
+  resources: readonly InventedResource[],
+  names: readonly string[],
+  unclean: readonly string[],
+): string {
   const failedOn = (node: string) => resources.filter((resource) => resource.failedOn?.includes(node));
   const formatHistory = (node: string): string =>
     formatEach(
@@ -56,26 +60,30 @@ function formatMonitor(resources: readonly InventedResource[]): string {
   const formatBans = ({ bannedFrom, id }: InventedResource): string =>
     formatEach(bannedFrom, (node) => `<ban id="cli-ban-${id}-on-${node}" resource="${id}" node="${node}"/>`);
   return `<pacemaker-result><summary><current_dc present="true" name="db1" with_quorum="true"/></summary>
-<nodes>${formatEach(NAMES, (name, index) => `<node name="${name}" id="${index + 1}" online="true" type="member"/>`)}</nodes>
+<nodes>${formatEach(names, (name, index) => `<node name="${name}" id="${index + 1}" online="${!unclean.includes(name)}" unclean="${unclean.includes(name)}" type="member"/>`)}</nodes>
 <resources>${formatResource({ id: 'power', node: 'db1' }, 'stonith:fence_ipmilan')}
 ${formatEach(resources, (resource) => formatResource(resource, 'ocf:pacemaker:Dummy'))}</resources>
-<node_history>${formatEach(NAMES, (node) => `<node name="${node}">${formatHistory(node)}</node>`)}</node_history>
-<failures>${formatEach(NAMES, formatFailures)}</failures><bans>${formatEach(resources, formatBans)}</bans></pacemaker-result>`;
+<node_history>${formatEach(names, (node) => `<node name="${node}">${formatHistory(node)}</node>`)}</node_history>
+<failures>${formatEach(names, formatFailures)}</failures><bans>${formatEach(resources, formatBans)}</bans></pacemaker-result>`;
 }
 
 /** The scheduler starts nothing now, and would move the resources of a failed node to the next one. */
-function formatForecast(resources: readonly InventedResource[]): string {
+function formatForecast(resources: readonly InventedResource[], names: readonly string[]): string {
   const formatLoss = (lost: string, index: number): string => {
     const moved = resources.filter(({ node }) => node === lost);
-    return `= loss ${lost}\n${formatEach(moved, ({ id }) => `  * Start ${id} ( ${NAMES[(index + 1) % NAMES.length]} )`)}`;
+    return `= loss ${lost}\n${formatEach(moved, ({ id }) => `  * Start ${id} ( ${names[(index + 1) % names.length]} )`)}`;
   };
-  return ` epoch="1" num_updates="1" admin_epoch="0"\n= next\n${formatEach(NAMES, formatLoss)}\n`;
+  return ` epoch="1" num_updates="1" admin_epoch="0"\n= next\n${formatEach(names, formatLoss)}\n`;
 }
 
-export const inventAnswers = (resources: readonly InventedResource[]): Record<string, string> => ({
+export const inventAnswers = (
+  resources: readonly InventedResource[],
+  names: readonly string[] = NAMES,
+  unclean: readonly string[] = [],
+): Record<string, string> => ({
   cib: formatCib(resources),
-  monitor: formatMonitor(resources),
-  scheduler: formatForecast(resources),
+  monitor: formatMonitor(resources, names, unclean),
+  scheduler: formatForecast(resources, names),
 });
 
 /** Each resource starts after the one before it, and on its node. `first` applies to the first of each chain. */

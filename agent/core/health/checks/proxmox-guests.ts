@@ -126,12 +126,22 @@ function explainError(facts: Facts, { node, sid }: PlacedService, fate: Fate): F
   };
 }
 
+/** The first node that has a process of each guest, and the names of the nodes whose processes are known. */
+function indexProcesses(facts: Facts) {
+  const seen = listLiveNodes(facts).filter(({ observation }) => observation.guests.state === 'known');
+  const runners = seen.flatMap((node) =>
+    (valueOf(node.observation.guests)?.running ?? []).map((sid) => [sid, node] as const),
+  );
+  return { runners: new Map(runners.toReversed()), seen: new Set<string | null>(seen.map(({ name }) => name)) };
+}
+
+type Processes = ReturnType<typeof indexProcesses>;
+
 /** Null for a guest that the finding about frozen guests names. */
-function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
+function explainState(facts: Facts, ha: HaScene, processes: Processes, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
-  const live = listLiveNodes(facts);
-  const runner = live.find(({ observation }) => valueOf(observation.guests)?.running.includes(sid));
-  const isSeen = live.some(({ name, observation }) => name === service.node && observation.guests.state === 'known');
+  const runner = processes.runners.get(sid);
+  const isSeen = processes.seen.has(service.node);
   if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') {
     const isDown = wanted === 'started' && isSeen && runner === undefined;
     return explainError(facts, service, isDown ? 'down' : 'failing');
@@ -360,8 +370,9 @@ function collect(
 
 export function checkGuests(facts: Facts, ha: HaScene): ReturnType<Probe> {
   const predict = predictIn(facts, ha);
+  const processes = indexProcesses(facts);
   return [
-    ...collect('workloads', facts, ha, (service) => explainState(facts, ha, service)),
+    ...collect('workloads', facts, ha, (service) => explainState(facts, ha, processes, service)),
     ...collect('recovery', facts, ha, (service) => explainRecovery(facts, ha, service, predict)),
   ];
 }

@@ -39,6 +39,8 @@ export function findKilledGuests(name: string, live: readonly HaNodeFacts[]): Ki
   );
   const cause = findCause(name, ha, observation, live);
   // The target of a migration has a process before the manager assigns the guest to it.
-  const sids = cause ? leftToHa : leftToHa.filter((sid) => !manager.services.some((service) => service.sid === sid));
+  const isUnknown = (sid: string): boolean =>
+    !assigned.has(sid) && !manager.services.some((service) => service.sid === sid);
+  const sids = cause ? leftToHa : leftToHa.filter(isUnknown);
   return sids.length === 0 ? null : { sids, cause: cause ?? 'not-taken-over' };
 }

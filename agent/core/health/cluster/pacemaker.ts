@@ -65,19 +65,22 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     .map(({ observation }) => observation)
     .filter(({ pacemaker }) => valueOf(pacemaker)?.dc === status.dc)
     .sort((a, b) => changedAtMs(b) - changedAtMs(a));
-  const text = JSON.stringify(status);
-  const [forecast = null] = observations
+  const forecasts = observations
     .flatMap((observation) => {
-      const { pacemaker, scheduler } = observation;
-      if (scheduler?.state !== 'known') return [];
-      const hasSameStatus = valueOf(pacemaker) === status || JSON.stringify(valueOf(pacemaker)) === text;
-      return {
-        ...scheduler.value,
-        atMs: scheduler.atMs,
-        isCurrent: hasSameStatus && scheduler.atMs >= changedAtMs(observation),
-      };
+      const { scheduler } = observation;
+      return scheduler?.state === 'known' ? { observation, scheduler } : [];
     })
-    .sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || b.atMs - a.atMs);
+    .sort((a, b) => b.scheduler.atMs - a.scheduler.atMs);
+  const text = JSON.stringify(status);
+  // Comparing a large status is slow, so the search ends at the first match.
+  const current = forecasts.find(
+    ({ observation, scheduler }) =>
+      scheduler.atMs >= changedAtMs(observation) &&
+      (valueOf(observation.pacemaker) === status || JSON.stringify(valueOf(observation.pacemaker)) === text),
+  );
+  const { scheduler: chosen } = current ?? forecasts[0] ?? {};
+  const forecast =
+    chosen === undefined ? null : { ...chosen.value, atMs: chosen.atMs, isCurrent: current !== undefined };
   const findNode = (node: string) => {
     const { nodeId } = status.nodes.find(({ name }) => name === node) ?? {};
     return nodes.find((candidate) => candidate.nodeId === nodeId);
