@@ -1,5 +1,5 @@
 /** Puts together what the nodes of Proxmox VE have told about HA. The checks and What if read this one description. Pure. */
-import type { NodeMeans } from '../../guests/start-needs.ts';
+import type { NodeMeans } from '../observation/guest-needs.ts';
 import type { Ties } from '../observation/ha-rules.ts';
 import { hasSystemd, runsDaemon } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
@@ -29,7 +29,7 @@ interface SceneNode {
   readonly observation: Observation | null;
 }
 
-export interface HaTarget extends NodeMeans {
+interface HaTarget extends NodeMeans {
   /** watchdog-mux is running. Without it the LRM starts no guest. */
   readonly hasWatchdog?: boolean;
   /** In bytes. */

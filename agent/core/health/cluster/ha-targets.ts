@@ -1,7 +1,7 @@
 /** Says whether an HA guest of Proxmox VE would start on the nodes among which HA chooses. HA itself does not check that. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { describeLack, findLack, findUnreported, nameMapping, type Lack } from '../../guests/start-needs.ts';
 import type { Ties } from '../observation/ha-rules.ts';
+import { describeLack, findLack, findUnreported, nameMapping, type Lack } from './guest-lacks.ts';
 import type { HaScene } from './ha-scene.ts';
 
 type Scene = Pick<HaScene, 'bareNodes' | 'deadLrms' | 'targets' | 'ties'>;

@@ -1,13 +1,14 @@
 /** The remedies for an HA guest of Proxmox VE that would not start on another node. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { nameMapping, type Lack } from '../../guests/start-needs.ts';
 import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { nameMapping } from '../cluster/guest-lacks.ts';
 import type { PlacedService } from '../cluster/ha-placement.ts';
 import type { Recovery } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import type { Hindered } from '../cluster/ha-targets.ts';
 import type { Remedy } from '../finding.ts';
+import type { StorageNeed } from '../observation/guest-needs.ts';
 import { restoreConfiguration, startHaServices } from './proxmox-ha-fixes.ts';
 
 const OBSTACLES = {
@@ -20,10 +21,7 @@ const OBSTACLES = {
   devices: 'Add devices of the other nodes to the mapping, or run these guests on different nodes.',
 };
 
-function enableStorage(
-  { content, fault, id, nodes: enabled }: Extract<Lack, { kind: 'storage' }>['storage'],
-  nodes: readonly string[],
-): string {
+function enableStorage({ content, fault, id, nodes: enabled }: StorageNeed, nodes: readonly string[]): string {
   if (fault === 'undefined') return `Define the storage ${id} again, or remove its volumes from the guest.`;
   if (fault === 'disabled') return `Enable the storage with "pvesm set ${id} --disable 0".`;
   if (fault === 'content') return `Add the content type ${content} to the storage ${id}.`;

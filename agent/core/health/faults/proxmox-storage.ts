@@ -1,12 +1,12 @@
 /** The faults of the shared storages of a Proxmox VE node, and of the daemon that reports them. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
-import { STATUS_SILENT_S } from '../../tool-output/proxmox-status.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating } from '../cluster/guest-owners.ts';
 import { isBooting } from '../cluster/proxmox-node.ts';
 import type { Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
+import { STATUS_SILENT_S } from '../observation/proxmox-status.ts';
 import type { Fault } from './fault.ts';
 
 const GAP = {

@@ -1,5 +1,5 @@
 /** The Proxmox VE HA settings that restrict the nodes on which a guest may run. */
-import type { NodeMeans, StartNeeds } from '../../guests/start-needs.ts';
+import type { NodeMeans, StartNeeds } from './guest-needs.ts';
 
 export interface AffinityRule {
   readonly id: string;

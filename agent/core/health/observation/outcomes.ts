@@ -4,10 +4,10 @@ import type { HostNames } from '../../tool-output/host-names.ts';
 import type { PeerLogin } from '../../tool-output/peer-logins.ts';
 import type { PmxcfsView } from '../../tool-output/proxmox-members.ts';
 import type { FailingMigration } from '../../tool-output/proxmox-migrations.ts';
-import type { NodeStatus } from '../../tool-output/proxmox-status.ts';
 import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { SshServer } from '../../tool-output/ssh-server.ts';
 import type { GuestMeans, HaRules, Ties } from './ha-rules.ts';
+import type { NodeStatus } from './proxmox-status.ts';
 
 /** What the HA services of Proxmox VE have logged on one node. All times are milliseconds since 1970. */
 export interface ResetLog {

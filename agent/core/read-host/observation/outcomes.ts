@@ -19,7 +19,6 @@ import {
   readGuestOwners,
 } from '../../tool-output/proxmox-members.ts';
 import { MIGRATION_LOG_SHELL, readFailingMigrations } from '../../tool-output/proxmox-migrations.ts';
-import { NODE_STATUS_SHELL, readNodeStatus } from '../../tool-output/proxmox-status.ts';
 import { FAILED_TASKS_SHELL, listAskedGuests, readFailedTasks } from '../../tool-output/proxmox-tasks.ts';
 import { textOf } from '../../tool-output/sections.ts';
 import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts';
@@ -27,6 +26,7 @@ import type { ScheduledQuestion } from './pacemaker-questions.ts';
 import { HA_TIES_SHELL, readGuestMeans, readHaTies } from './proxmox-needs.ts';
 import { HA_RULES_SHELL, readHaRuleFiles } from './proxmox-rules.ts';
 import { isResetLogDue, readResetLog, RESET_LOG_SHELL } from './reset-log.ts';
+import { NODE_STATUS_SHELL, readNodeStatus } from './proxmox-status.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */

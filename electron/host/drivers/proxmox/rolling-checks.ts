@@ -19,13 +19,9 @@ import {
   pendingIn,
   type Needs,
 } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
-import {
-  describeLack,
-  findLack,
-  listStorageNeeds,
-  memoryOf,
-  storageOf,
-} from '../../../../agent/core/guests/start-needs.ts';
+import { listStorageNeeds, memoryOf } from '../../../../agent/core/guests/start-needs.ts';
+import { describeLack, findLack } from '../../../../agent/core/health/cluster/guest-lacks.ts';
+import { storageOf } from '../../../../agent/core/health/observation/guest-needs.ts';
 import { isLocal, volumesOf, whyVolumesStay, confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { shutdownSeconds } from './guests.ts';
 import { flag, serviceOfGuest } from './ha-status.ts';

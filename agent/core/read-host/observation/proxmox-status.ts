@@ -1,29 +1,6 @@
 /** Reads the storages, bridges and memory of a Proxmox VE node, without touching a storage. Pure. */
-import { readStorages, type Storage } from '../guests/conf/storage-conf.ts';
-
-export interface StorageStatus {
-  readonly id: string;
-  /** Missing while pvestatd has not told. */
-  readonly isActive?: boolean;
-  /** It is shared, and may have the disks of guests. */
-  readonly hasSharedDisks: boolean;
-  /** The mount point of /etc/fstab that should hold its directory, but is not mounted. */
-  readonly unmounted?: string;
-}
-
-export interface NodeStatus {
-  /** The time for which pvestatd has been running without a report. Null if it is stopped, or its reports cannot be read. */
-  readonly silentS: number | null;
-  /** Those that are enabled on this node. */
-  readonly storages: readonly StorageStatus[];
-  readonly bridges: readonly string[];
-  /** In bytes. `available` includes the cache of ZFS, which shrinks on demand. `all` includes the swap space. */
-  readonly memory: { readonly available: number; readonly all: number };
-  readonly processors: number;
-}
-
-/** pvestatd reports every 10 s. A storage that does not answer slows each round by some seconds. */
-export const STATUS_SILENT_S = 45;
+import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
+import { STATUS_SILENT_S, type NodeStatus, type StorageStatus } from '../../health/observation/proxmox-status.ts';
 
 /** Two rounds of pvestatd. */
 const MISSED_S = 15;

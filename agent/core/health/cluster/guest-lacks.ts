@@ -1,0 +1,73 @@
+/** Finds what a node lacks for the start of a guest of Proxmox VE. The Failover check and the rolling plan both use it. Pure. */
+import { storageOf, type NodeMeans, type StartNeeds, type StorageNeed } from '../observation/guest-needs.ts';
+
+export type Lack =
+  | { readonly kind: 'storage'; readonly storage: StorageNeed }
+  | { readonly kind: 'inactive' | 'bridge' | 'disk' | 'image' | 'file' | 'mapping'; readonly name: string }
+  | { readonly kind: 'size' | 'processors' };
+
+function toFileLack(name: string): Lack {
+  if (/^[^/]+:\d+\//.test(name)) return { kind: 'disk', name: storageOf(name) };
+  return { kind: /^[^/]+:iso\//.test(name) ? 'image' : 'file', name };
+}
+
+/** The first thing that the node is known to lack. */
+export function findLack(needs: Partial<StartNeeds>, node: string, means: NodeMeans): Lack | null {
+  const { bridges = [], files = [], mappings = [], memory, processors = 0, storages = [] } = needs;
+  const storage = storages.find(
+    ({ fault, nodes }) => fault !== undefined || (nodes.length > 0 && !nodes.includes(node)),
+  );
+  if (storage !== undefined) return { kind: 'storage', storage };
+  const inactive = storages.find(({ id }) => means.storages?.[id] === false);
+  if (inactive !== undefined) return { kind: 'inactive', name: inactive.id };
+  const file = files.find(({ name }) => means.files?.[name] === false);
+  if (file !== undefined) return toFileLack(file.name);
+  const bridge = bridges.find((name) => means.bridges?.includes(name) === false);
+  if (bridge !== undefined) return { kind: 'bridge', name: bridge };
+  const mapping = mappings.find((name) => means.mappings?.[name] === 0);
+  if (mapping !== undefined) return { kind: 'mapping', name: mapping };
+  if ((memory?.most ?? 0) > (means.allMemory ?? Infinity)) return { kind: 'size' };
+  return processors > (means.processors ?? Infinity) ? { kind: 'processors' } : null;
+}
+
+export const nameMapping = (mapping: string): string =>
+  mapping.replace(/^(\w+):/, (_, kind: string) => `the ${kind === 'directory' ? kind : kind.toUpperCase()} mapping `);
+
+/** The first thing that the node has not reported, in words; null when all is known. */
+export function findUnreported(needs: StartNeeds, means: NodeMeans): string | null {
+  if (means.bridges === undefined || means.allMemory === undefined) return 'its bridges and memory';
+  const storage = needs.storages.find(({ id }) => means.storages?.[id] === undefined);
+  if (storage !== undefined) return `whether the storage ${storage.id} is active`;
+  if (needs.files.some(({ name }) => means.files?.[name] === undefined)) return 'whether the files of the guest exist';
+  const mapping = needs.mappings.find((name) => means.mappings?.[name] === undefined);
+  return mapping === undefined ? null : `the devices of ${nameMapping(mapping)}`;
+}
+
+function describeStorage({ content, fault, id }: StorageNeed): string {
+  if (fault === 'content') return `the storage ${id} does not allow the content type ${content}`;
+  return `the storage ${id} is ${fault === 'undefined' ? 'not defined' : (fault ?? 'not enabled')}`;
+}
+
+/** A clause that holds on the node. */
+export function describeLack(lack: Lack): string {
+  switch (lack.kind) {
+    case 'storage':
+      return describeStorage(lack.storage);
+    case 'inactive':
+      return `the storage ${lack.name} is not active`;
+    case 'bridge':
+      return `the bridge ${lack.name} is missing`;
+    case 'disk':
+      return `its disk is missing from the storage ${lack.name}`;
+    case 'image':
+      return `the ISO image ${lack.name} is missing`;
+    case 'file':
+      return `${lack.name} is missing`;
+    case 'mapping':
+      return `${nameMapping(lack.name)} has no usable ${lack.name.startsWith('directory:') ? 'path' : 'device'}`;
+    case 'size':
+      return 'the node has less memory than the guest';
+    case 'processors':
+      return 'the node has fewer processors than the guest';
+  }
+}
