@@ -177,9 +177,12 @@ test('a lock, a device and a rule keep a guest from being offered for a migratio
       new Map([[confOf(guestIn(state, vmid)), conf]]),
       ['pve2', 'pve3'],
       [],
+      new Map([['pve3', { bridges: ['vmbr0'] }]]),
     );
   const free = 'serial0: socket\nusb1: spice\n\n[before]\nusb0: host=1-2\n';
   assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'] });
+  assert.deepEqual(limits(100, 'net0: virtio,bridge=vmbr0\n').barred, ['pve2']);
+  assert.match(limits(100, 'net0: virtio,bridge=vmbr1\n').unmovable ?? '', /On pve3, the bridge vmbr1 is missing\.$/);
   assert.equal(limits(100, '', 'backup').unmovable, 'It is locked: backup.');
   const { unmovable } = limits(100, 'usb0: host=046d:c52b\nhostpci0: mapping=gpu\n');
   assert.equal(unmovable, 'It uses usb0, hostpci0 on its node.');

@@ -13,8 +13,8 @@ const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
   quorum: [],
   configuration: ['clock'],
   workloads: ['clock'],
-  recovery: ['clock'],
-  management: ['clock', 'peerLogins', 'pcsd'],
+  recovery: ['clock', 'guestMeans', 'nodeStatus'],
+  management: ['clock', 'nodeStatus', 'peerLogins', 'pcsd'],
   reboot: ['clock', 'hostNames'],
 };
 

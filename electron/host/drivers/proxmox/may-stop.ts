@@ -1,9 +1,13 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
+import { readStartNeeds } from '../../../../agent/core/guests/start-needs.ts';
 import { ownStoragesIn } from '../../../../agent/core/guests/storages/own-storages.ts';
+import { describeLack, findLack } from '../../../../agent/core/health/cluster/guest-lacks.ts';
 import type { Effect, NodeLoss } from '../../../../agent/core/health/forecast/effects.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../../agent/core/health/forecast/forecast.ts';
 import { shutdownOf } from '../../../../agent/core/health/forecast/membership.ts';
+import type { NodeMeans } from '../../../../agent/core/health/observation/guest-needs.ts';
 import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
@@ -21,7 +25,7 @@ import type { ProxmoxState } from './state.ts';
 
 /**
  * Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes.
- * `effects`: what HA would do without its node.
+ * `effects`: what HA would do without its node. `targets`: what the nodes have for guests.
  */
 export function limitsOf(
   state: ProxmoxState,
@@ -29,14 +33,23 @@ export function limitsOf(
   files: ReadonlyMap<string, string>,
   others: readonly string[],
   effects: readonly Effect[],
+  targets: ReadonlyMap<string, NodeMeans> = new Map(),
 ): GuestLimits {
-  const { devices, unchecked } = judgeLines(readGuest(files.get(confOf(guest)) ?? ''), guest.kind);
+  const conf = readGuest(files.get(confOf(guest)) ?? '');
+  const { devices, unchecked } = judgeLines(conf, guest.kind);
+  // A migration copies the local disks, so they need not be there yet.
+  const needs = { ...readStartNeeds(conf, guest.kind, readStorages(files.get('storage.cfg') ?? '')), files: [] };
+  const whyNotThere = (target: string): string | null => {
+    const lack = findLack(needs, target, targets.get(target) ?? {});
+    return lack === null ? null : `On ${target}, ${describeLack(lack)}.`;
+  };
   const isOff = guest.state === 'off';
   const blocking = devices.filter(({ isMapped }) => !isMapped || !isOff).map(({ key }) => key);
   // Proxmox VE migrates more volumes of a guest that is off.
   const refusals = others.map(
     (target) =>
-      whyRefused(state, guest.vmid, { kind: 'move', target }) ?? (isOff ? null : whyVolumesStay(files, guest, target)),
+      whyRefused(state, guest.vmid, { kind: 'move', target }) ??
+      (isOff ? null : (whyVolumesStay(files, guest, target) ?? whyNotThere(target))),
   );
   const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
   const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
@@ -70,7 +83,7 @@ export async function askProxmox(
   const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId])));
   const limits = state.guests
     .filter((guest) => guest.node === node)
-    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects)] as const);
+    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects, observed.proxmox?.targets)] as const);
   return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
 }
 
