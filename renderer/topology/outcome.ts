@@ -111,7 +111,7 @@ export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {
     ...(quorate
       ? []
       : [
-          cluster.capabilities.shareFiles
+          facts.hasFiles
             ? '/etc/pve would be read-only, so no guest could start or migrate.'
             : 'Services that require quorum would stop.',
         ]),

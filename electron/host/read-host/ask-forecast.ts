@@ -38,7 +38,8 @@ async function askScheduler(members: readonly Member[], { cluster }: Scene, loss
 export function forecastFailure(facts: Facts, loss: Loss, simulation: Simulation | null = null): FailureForecast {
   const scene = describeScene(facts);
   const forecast = reportForecast(scene, forecastLoss(scene, loss, simulation));
-  const restartsAfter = forecast.effects.some(({ to }) => to.length > 0) ? forecastRestartTime(facts) : null;
+  const lost = toNodeLoss(facts.cluster, loss).lost.map(({ name }) => name);
+  const restartsAfter = forecast.effects.some(({ to }) => to.length > 0) ? forecastRestartTime(facts, lost) : null;
   return sanitized({ ...forecast, ...(restartsAfter !== null && { restartsAfter }) });
 }
 

@@ -1,6 +1,7 @@
 /** The forecast promises a failover only with evidence for each step. The answers are invented, in the formats of the tools. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { rateMembership } from '../../../agent/core/health/checks/membership.ts';
 import type { ClusterFacts } from '../../../agent/core/health/cluster/facts.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
 import { forecastGuests } from '../../../agent/core/health/forecast/guests.ts';
@@ -91,6 +92,17 @@ test('a watchdog resets the nodes that lose quorum, with their guests', () => {
   assert.deepEqual(describe(withoutDb3(cluster), { nodeIds: [1] }), ['db1 stopping', 'db2 reset']);
   assert.deepEqual(describe(cluster, cut), ['db2 reset']);
   assert.deepEqual(describe(assess().facts.cluster, cut), ['db2 isolated']);
+});
+
+test('the status of a degraded cluster says that the next failure resets the last node', () => {
+  const { cluster } = assess().facts;
+  const describe = (facts: ClusterFacts): string =>
+    rateMembership({ ...cluster, ...withoutDb3(facts) }, false, false).headline;
+  assert.equal(describe(cluster), 'Degraded: one more failure pauses services that need quorum.');
+  assert.equal(
+    describe({ ...withWatchdogs(cluster), hasFiles: true }),
+    'Degraded: one more failure makes the watchdog reset the remaining node, which stops every guest.',
+  );
 });
 
 test('in no recorded state does the Failover check pass while every node failure ends the quorum', () => {

@@ -106,7 +106,7 @@ function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFen
 }
 
 /** The lock of a node expires in pmxcfs, and the manager acts in rounds (get_pve_lock and $fence_delay in pve-ha-manager). */
-const PROXMOX_S = { lock: 120, fenceDelay: 60, round: 10 };
+export const PROXMOX_S = { lock: 120, fenceDelay: 60, round: 10 };
 
 function recoverByProxmox(membership: Span, quorate: Span): Recovery {
   const { fenceDelay, lock, round } = PROXMOX_S;
