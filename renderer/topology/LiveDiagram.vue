@@ -146,7 +146,7 @@ function press(key: string, event: PointerEvent): void {
     <div class="notes small-text" data-testid="ha-notes">
       <strong v-if="cluster.topology.pause !== null" class="note">{{ cluster.topology.pause }}</strong>
       <StoppedWorkloads :groups="health.down" is-down />
-      <StoppedWorkloads :groups="cluster.topology.off ?? []" />
+      <StoppedWorkloads :groups="cluster.topology.off ?? []" :is-folded="health.down.length > 0" />
     </div>
   </div>
 </template>

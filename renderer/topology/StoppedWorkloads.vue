@@ -7,7 +7,16 @@ import { useGuests } from '../stores/guests.ts';
 import { findGuest } from '../words/guest-facts.ts';
 
 /** Workloads that run nowhere, with their reasons. No node has them, so they have a card of their own. `isDown`: they should run. */
-const { groups, isDown = false } = defineProps<{ groups: readonly StoppedGroup[]; isDown?: boolean }>();
+const {
+  groups,
+  isDown = false,
+  isFolded = false,
+} = defineProps<{
+  groups: readonly StoppedGroup[];
+  isDown?: boolean;
+  /** Another card needs the room above the nodes. */
+  isFolded?: boolean;
+}>();
 
 const MAX_GROUPS = 2;
 const MAX_NAMES = 6;
@@ -16,7 +25,7 @@ const guests = useGuests();
 const isOpen = shallowRef(false);
 const nameOf = (id: string): string | null => findGuest(guests.guests ?? [], id)?.name ?? null;
 const shown = computed(() =>
-  groups.slice(0, isOpen.value ? undefined : MAX_GROUPS).map(({ ids, reason }) => ({
+  groups.slice(0, isOpen.value ? undefined : isFolded ? 0 : MAX_GROUPS).map(({ ids, reason }) => ({
     chips: ids.slice(0, isOpen.value ? undefined : MAX_NAMES).map((id) => ({ id, name: nameOf(id) ?? id })),
     reason:
       reason &&
@@ -47,7 +56,7 @@ const hidden = computed(
       <p v-if="reason" class="reason" :title="reason">{{ reason }}</p>
     </div>
     <button v-if="hidden > 0 || isOpen" type="button" class="toggle" :aria-expanded="isOpen" @click="isOpen = !isOpen">
-      {{ isOpen ? 'Show fewer' : `Show ${hidden} more` }}
+      {{ isOpen ? 'Show fewer' : `Show ${hidden}${isFolded ? '' : ' more'}` }}
     </button>
   </div>
 </template>

@@ -94,14 +94,9 @@ const DEPENDENCY_OFF: PcsProof = {
 /** It runs on hp1, and may fail over only to hp2. */
 const place = (id: string): string => location(id, 'hp1', 100) + avoid(id, 'hp3');
 
-/** Really moves it to hp2 and back, because the scheduler promises a start that then fails. */
-const startsOnHp2 = (rig: PcsRig, id: string): Promise<void> =>
-  check(
-    rig,
-    `crm_resource --ban --resource ${id} --node hp1 2>/dev/null; crm_resource --wait --timeout 30s
-${runsOn(id, 'hp2')}; has_moved=$?
-crm_resource --clear --resource ${id}; crm_resource --refresh --resource ${id}; crm_resource --wait --timeout 30s; [ $has_moved = 0 ]`,
-  );
+/** The scheduler promises a start that then fails, so only a real start tells. */
+const runOnHp2 = async ({ cluster }: PcsRig, script: string): Promise<void> =>
+  void (await cluster.nodes[1].runOnConsole(script));
 
 const MASKED: PcsProof = {
   faults: ['no-failover'],
@@ -109,16 +104,16 @@ const MASKED: PcsProof = {
     await runOnAll(rig, `mkdir -p /usr/lib/systemd/system; ${writeUnit('/usr/lib/systemd/system/kiosk.service')}`);
     await create(rig, unit('kiosk'), place('kiosk'));
     await waitUntil(rig, `${runsOn('kiosk', 'hp1')} && crm_resource --wait --timeout 10s`);
-    await rig.cluster.nodes[1].runOnConsole('systemctl mask kiosk');
+    await runOnHp2(rig, 'systemctl mask kiosk');
   },
-  verify: (rig) => startsOnHp2(rig, 'kiosk'),
+  verify: (rig) => runOnHp2(rig, 'systemctl start kiosk && systemctl stop kiosk'),
   restore: (rig) => removeUnit(rig, 'kiosk'),
 };
 
 const NO_NETWORK: PcsProof = {
   faults: ['no-failover'],
   async provoke(rig) {
-    await run(rig, 'ip address add 192.0.2.1/24 dev eth0');
+    await run(rig, 'ip address add 192.0.2.1/24 dev host0');
     const address = pairs('instance_attributes', { ip: '192.0.2.100' });
     await create(
       rig,
@@ -128,15 +123,19 @@ const NO_NETWORK: PcsProof = {
     await waitUntil(rig, runsOn('front', 'hp1'));
   },
   proves: 'detection',
-  async byHand({ cluster }, { message }) {
+  async byHand(rig, { message }) {
     assert.match(message, /hp2 has no network for the address 192\.0\.2\.100/);
-    await cluster.nodes[1].runOnConsole('ip address add 192.0.2.2/24 dev eth0');
+    await runOnHp2(rig, 'ip address add 192.0.2.2/24 dev host0');
   },
-  verify: (rig) => startsOnHp2(rig, 'front'),
+  verify: (rig) =>
+    runOnHp2(
+      rig,
+      'crm_resource --resource front --force-start --force && crm_resource --resource front --force-stop --force',
+    ),
   async restore(rig) {
     await remove(rig, 'front');
     await run(rig, 'crm_resource --wait --timeout 30s');
-    await runOnAll(rig, 'ip address flush dev eth0 to 192.0.2.0/24');
+    await runOnAll(rig, 'ip address flush dev host0 to 192.0.2.0/24');
   },
 };
 

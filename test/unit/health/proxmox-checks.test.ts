@@ -181,6 +181,13 @@ describe('an HA guest', () => {
       assert.deepEqual([why(scene), see(scene).health.label], [answer, 'Healthy']);
   });
 
+  test('is drawn with its reason when an administrator has stopped it', () => {
+    const listOff = (state: string) =>
+      see(without({ state: 'stopped' }, { 'ha-files': haFiles({}, state) })).topology.off;
+    assert.deepEqual(listOff('stopped'), [{ ids: ['vm:100'], reason: 'The requested HA state is "stopped".' }]);
+    assert.deepEqual([listOff('started'), listOff('ignored')], [[], []]);
+  });
+
   test("is compared with a new status of HA once its process has ended, because that may be a migration's end", () => {
     const last = read(() => ({}))[0]?.observation ?? assert.fail();
     const answers = new Map(QUESTIONS.map(({ name }) => [name, { ...said(''), atMs: 0 }]));
