@@ -16,7 +16,7 @@ const DEFAULT_COUNT = 2;
 /** Leaves room for the versions that one combination uses. */
 const VERSION_STEP = 100;
 
-function readNumber(name: string, defaultValue: number): number {
+export function readNumber(name: string, defaultValue: number): number {
   const text = process.env[name] ?? '';
   if (!/^\d*$/.test(text)) throw new Error(`${name} is "${text}", and must be a whole number.`);
   return text === '' ? defaultValue : Number(text);

@@ -1,0 +1,39 @@
+/** The promises of the app about a cluster that pcs created, against what the loss of a node then does. */
+import { stopUnit } from '../../broken-states/fault.ts';
+import { PREPARE_NODE } from '../../broken-states/restore.ts';
+import { BASE_CIB, FENCE_AGENT, PACEMAKER_CHOICES } from '../../power-cuts/pacemaker-target.ts';
+import { PREPARE_AGENTS, toPacemakerTarget } from '../../power-cuts/pacemaker-target.ts';
+import { describePowerCuts } from '../../power-cuts/suite.ts';
+import type { Target } from '../../power-cuts/target.ts';
+import { setEnabled } from '../matrix-hosts.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+import { FIRST_CIB } from '../pcs-setup.ts';
+
+/** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
+const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}
+${setEnabled('pcsd pcsd-ruby', false)}
+rm /var/lib/pcsd/known-hosts
+sed -i /cluster_uuid/d /etc/corosync/corosync.conf`;
+
+const CREATE_BASE = `set -e
+export CIB_file=${BASE_CIB}
+sed s/fence_lab/${FENCE_AGENT}/ ${FIRST_CIB} > $CIB_file
+cibadmin --delete --xml-text '<group id="service"/>'
+cibadmin --delete --xml-text '<clone id="db-clone"/>'`;
+
+async function open(): Promise<Target> {
+  const cluster = await PcsCluster.up();
+  const { lab, nodes, power, qnetd } = cluster;
+  const close = (): Promise<void> => cluster.down();
+  try {
+    await qnetd.cutPower();
+    await Promise.all(nodes.map((host) => host.runOnConsole(`${PREPARE_AGENTS}\n${REMOVE_PCSD}\n${PREPARE_NODE}`)));
+    await nodes[0].runOnConsole(CREATE_BASE);
+    return await toPacemakerTarget({ lab, nodes, power, devices: ['power'], moreUnits: '', close });
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+describePowerCuts({ name: 'pcs', ...PACEMAKER_CHOICES, defaultCuts: ['whole/none/power-cut/hp2'], open });
