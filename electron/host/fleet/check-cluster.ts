@@ -46,7 +46,8 @@ export async function checkCluster(
 
 /** A host that does not finish in time keeps its former measurements, whose age the checks show. */
 async function measureAll(fleet: Fleet, clusterId: string): Promise<void> {
-  const watchers = fleet.reachableMembers(clusterId).flatMap(({ watcher }) => watcher ?? []);
+  const { members } = fleet.cluster(clusterId);
+  const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
   await withinOr(Promise.allSettled(watchers.map((watcher) => watcher.inspectAll(true))), MEASURE_MS, []);
 }
 

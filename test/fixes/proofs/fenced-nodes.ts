@@ -10,6 +10,7 @@ const viewOf = ({ app }: PcsRig): ClusterView => app.snapshot().clusters[0] ?? a
 export async function fenceLastNode(rig: PcsRig): Promise<void> {
   await run(rig, 'stonith_admin --reboot hp3');
   await rig.cluster.power.waitForBoots();
+  await rig.cluster.nodes[2].run('systemctl start pacemaker');
   await rig.cluster.waitForResources();
 }
 

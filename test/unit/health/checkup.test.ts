@@ -10,10 +10,9 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { leftFlagsScript } from '../../../agent/core/ceph/noout.ts';
 import { newConf, setValue } from '../../../agent/core/conf/index.ts';
-import { checkUp, uncheckedWords, verdictWords, type Checkup } from '../../../agent/core/health/full-check/checkup.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../../agent/core/health/full-check/checkup.ts';
 import { flappingLinks, type LinkEnd } from '../../../agent/core/health/cluster/flaps.ts';
 import { withEffects } from '../../../agent/core/health/finding.ts';
-import { listAcknowledgements, type Acknowledgement } from '../../../agent/core/health/past-events.ts';
 import { questionsFor } from '../../../agent/core/read-host/full-check/questions.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
@@ -207,20 +206,6 @@ test('the advice on a pause raises consensus with the token, and only to a stall
     })).findings.find(({ id }) => id === 'token-short')?.remedy?.text;
   assert.match(adviseOn('consensus', '2000') ?? '', /raise token to 13000 and consensus to 16380 /);
   assert.match(adviseOn('token_coefficient', '20000') ?? '', /impractical/);
-});
-
-test('an acknowledged pause is a note, until the engine pauses again', () => {
-  const check = (acknowledged: readonly Acknowledgement[], ...agesMs: number[]): Checkup => {
-    const pauses = agesMs.map(
-      (ms, index) =>
-        `stats.schedmiss.${index}.delay (flt) = 10399.5\nstats.schedmiss.${index}.timestamp (u64) = ${NOW_MS - ms}\n`,
-    );
-    const examined = examineAll(() => ({ stats: STATS + pauses.join('') }));
-    return checkUp({ hosts: examined.map((node) => ({ ...node, isLive: true })), acknowledged }, examined);
-  };
-  const acknowledged = check([], 60_000).findings.flatMap(listAcknowledgements);
-  assert.match(foundIn(check(acknowledged, 60_000), 'token-short', 'info'), /paused/);
-  assert.match(foundIn(check(acknowledged, 10_000, 60_000), 'token-short', 'warning'), /paused/);
 });
 
 test('a pause is a warning for a day, retransmits while they last, and a disk before it is full', () => {

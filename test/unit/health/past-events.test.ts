@@ -1,17 +1,19 @@
-/** A node that was fenced or reset keeps the status amber until that is acknowledged. The log lines follow pve-ha-manager 5.2.0. */
+/** A node that was fenced, reset or stalled keeps the status amber until that is acknowledged. The log lines follow pve-ha-manager 5.2.0. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { checkUp } from '../../../agent/core/health/full-check/checkup.ts';
+import { checkUp, type Checkup } from '../../../agent/core/health/full-check/checkup.ts';
 import { listAcknowledgements, type Acknowledgement } from '../../../agent/core/health/past-events.ts';
 import { faultsOfCheckup } from '../../../agent/core/rolling/gates.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { Acknowledgements } from '../../../electron/host/fleet/acknowledgements.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReading } from '../../../electron/host/read-host/host-reading.ts';
+import { foundIn } from '../../node/provoked-faults.ts';
 import { facts, NAMES, pacemaker, reportOf, said } from '../adopted/recorded-cluster.ts';
+import { examineAll, NOW_MS, STATS } from './checked-cluster.ts';
 import { read } from './proxmox-scenes.ts';
 
 const NOW_S = 1_700_000_000;
@@ -111,13 +113,28 @@ describe('on Proxmox VE', () => {
   });
 });
 
+test('an acknowledged pause is a note, until the engine pauses again', () => {
+  const check = (acknowledged: readonly Acknowledgement[], ...agesMs: number[]): Checkup => {
+    const pauses = agesMs.map(
+      (ms, index) =>
+        `stats.schedmiss.${index}.delay (flt) = 10399.5\nstats.schedmiss.${index}.timestamp (u64) = ${NOW_MS - ms}\n`,
+    );
+    const examined = examineAll(() => ({ stats: STATS + pauses.join('') }));
+    return checkUp({ hosts: examined.map((node) => ({ ...node, isLive: true })), acknowledged }, examined);
+  };
+  const acknowledged = check([], 60_000).findings.flatMap(listAcknowledgements);
+  assert.match(foundIn(check(acknowledged, 60_000), 'token-short', 'info'), /paused/);
+  assert.match(foundIn(check(acknowledged, 10_000, 60_000), 'token-short', 'warning'), /paused/);
+});
+
 test('acknowledgements survive a restart, apply to one cluster, and replace a damaged file', (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-acknowledged-'));
   context.after(() => rmSync(folder, { recursive: true, force: true }));
   const warnings: string[] = [];
   const open = () => new Acknowledgements(folder, (warning) => warnings.push(warning));
   const event = { fault: 'node-fenced', node: 'db2', atMs: 1000 };
-  const [first, second] = [open(), open()];
+  const first = open();
+  const second = open();
   first.add('payroll', [event]);
   second.add('web', [event]);
   assert.deepEqual(
