@@ -11,7 +11,6 @@ import ClusterDiagram from '../diagram/ClusterDiagram.vue';
 import type { NodeFacts } from '../diagram/node-facts.ts';
 import type { LinkState, NodeState } from '../diagram/parts.ts';
 import { steady } from '../ui/steady.ts';
-import type { BrokenPair } from '../words/member-links.ts';
 import { ghostKey, linkKey, listLiveNodes, listLivePorts, nodeKey, withProblems } from './live-parts.ts';
 import NodeLines from './NodeLines.vue';
 import type { Failure } from './outcome.ts';
@@ -20,11 +19,10 @@ import RingCentre from './RingCentre.vue';
 import StoppedWorkloads from './StoppedWorkloads.vue';
 
 /** The diagram of a running cluster, with what runs on its nodes and with the hosts that are joining it. */
-const { cluster, nodes, links, broken, selected, selectedLink, ghosts, failure } = defineProps<{
+const { cluster, nodes, links, selected, selectedLink, ghosts, failure } = defineProps<{
   cluster: ClusterView;
   nodes: readonly NodeFacts[];
   links: readonly LinkState[];
-  broken: readonly BrokenPair[];
   /** The id of a node. */
   selected: number | null;
   selectedLink: number | null;

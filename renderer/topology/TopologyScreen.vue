@@ -261,7 +261,6 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             :key="cluster.id"
             :cluster="cluster"
             :nodes="nodes"
-            :broken="broken"
             :selected="selectedId"
             :links="linkStates"
             :selected-link="selectedLink?.link ?? null"
