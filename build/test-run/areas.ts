@@ -12,6 +12,7 @@ export const CORE: readonly string[] = [
   'node/replica/jepsen',
   'hosts/changes/cluster-corosync',
   // These take seconds, or up to two minutes.
+  'hosts/forecast/power-cuts-pcs',
   'node/firewall/guest-firewall-packets',
   'node/firewall/firewall-nft',
   'node/may-stop/may-stop',
@@ -74,7 +75,7 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   witness: 'qdevice',
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes',
-  health: 'captures security probe network metrics incidents may-stop ceph link-history',
+  health: 'captures security probe network metrics incidents may-stop ceph link-history forecast',
   adopted: 'pacemaker proxmox',
   app: 'e2e ssh lab web host',
   installation: 'build updates cli test-run os',

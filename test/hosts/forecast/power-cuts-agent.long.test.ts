@@ -59,4 +59,13 @@ async function open(): Promise<Target> {
   }
 }
 
-describePowerCuts({ name: 'our agent', ...PACEMAKER_CHOICES, defaultCuts: ['whole/none/power-cut/hp3'], open });
+describePowerCuts({
+  name: 'our agent',
+  ...PACEMAKER_CHOICES,
+  defaultCuts: [
+    'whole/none/power-cut/hp3',
+    'whole/memory-short/power-cut/hp3',
+    'maintenance-mode/unit-masked/power-cut/hp1',
+  ],
+  open,
+});
