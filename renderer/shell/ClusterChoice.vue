@@ -110,8 +110,12 @@ const elsewhere = computed(() => {
   font-weight: 600;
 }
 
+/* A long status wraps, so that the name stays readable. */
 .state {
   flex: none;
+  max-width: 40%;
+  overflow-wrap: anywhere;
+  text-align: right;
   color: var(--text-muted);
   font: var(--type-s);
 }

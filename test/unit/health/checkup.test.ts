@@ -17,18 +17,7 @@ import { questionsFor } from '../../../agent/core/read-host/full-check/questions
 import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
 import { partition } from '../adopted/recorded-cluster.ts';
-import {
-  checked,
-  CMAP,
-  CONF,
-  examineAll,
-  ids,
-  listed,
-  NOW_MS,
-  recorded,
-  STATS,
-  type Answers,
-} from './checked-cluster.ts';
+import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';
 
 const listIds = (length: number): number[] => Array.from({ length }, (_, index) => 100 + index);
 

@@ -277,6 +277,7 @@ function assessOrNull(
       return id === null ? [] : { id, address, contact, ...(hasCountdowns && { resetsAtMs }) };
     }),
     lastNodes: members,
+    acknowledged: fleet.observed(clusterId).acknowledged ?? [],
   });
 }
 
