@@ -90,8 +90,8 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
     .flatMap(({ answer, check, subjects }) => (check === 'workloads' && answer === 'off' ? subjects : []));
   return {
     pause: main.isPaused ? 'Maintenance mode' : null,
-    stopped: main.resources.flatMap(({ bundle, id, isWanted }) =>
-      knowsAll && isWanted && !isPlaced(id) && !off.includes(bundle ?? id) ? id : [],
+    stopped: main.resources.flatMap(({ bundle, id, isFenceDevice, isWanted }) =>
+      knowsAll && isWanted && !isFenceDevice && !isPlaced(id) && !off.includes(bundle ?? id) ? id : [],
     ),
     off: main.dc === null ? [] : listOffResources(assessment, main),
     remoteNodes: main.nodes.flatMap(({ name, nodeId, state }) =>
