@@ -197,5 +197,8 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     : touched.flatMap((workload) => predict(workload) ?? []);
   const assumed = fencing === null ? transition.fenced : [];
   const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
-  return { resources: spreadLacks(predictions, scene), basis: `Predicted by crm_simulate.${assumption}` };
+  // Pacemaker plans again after each result, and may then break a tie the other way.
+  const hasChoice = spare.length > 1 && predictions.some(({ to }) => to.length > 0);
+  const caveat = hasChoice ? ' Among equally suitable nodes, Pacemaker may choose another one.' : '';
+  return { resources: spreadLacks(predictions, scene), basis: `Predicted by crm_simulate.${assumption}${caveat}` };
 }
