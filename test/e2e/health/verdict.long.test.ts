@@ -388,7 +388,8 @@ test('a node that cannot be fenced, and one that is about to be reset, on every 
       await page.getByTestId(testId).getByText(words).waitFor();
       await screenshot(`verdict-${picture}`);
     };
-    await shows('cluster-card', 'Healthy', 'healthy', 'dark');
+    // The invented hosts report too little for all six checks.
+    await shows('cluster-card', 'Partly verified', 'healthy', 'dark');
     served.show(scene({ detour: { between: [1, 3], through: 2 } }));
     await shows('cluster-trouble', 'reach each other only through', 'detour', 'light');
     served.show(scene({}, atRisk(false)));
