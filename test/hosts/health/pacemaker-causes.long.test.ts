@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { listFindings } from '../../../agent/core/health/checks/answers.ts';
 import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -127,9 +128,12 @@ describe('the causes on a pcs cluster', { skip: whyNoHosts() }, () => {
 pcs constraint location service rule score=-INFINITY 'pingd lt 1 or not_defined pingd'; crm_standby --node hp2 --update on`,
     );
     await rig.cluster.nodes[2].runOnConsole('systemctl stop pacemaker corosync');
-    const atRisk = await expectFindings(
-      /^no-spare-node: address, app and db cannot fail over from hp1: hp2 is in standby, and hp3 is offline\.$/m,
-    );
+    // With hp3 offline, a failover ends at the quorum, before any rule matters.
+    const describeFailover = (): string => listFindings(view().health.checks, 'no').map(describeFinding).join('\n');
+    const lacksQuorum = (): boolean =>
+      /^no-node-left: address, app and db cannot fail over\./m.test(describeFailover());
+    assert.ok(await until(lacksQuorum, 60_000, 500), describeFailover());
+    const atRisk = describeFailover();
     await record('ping-rule');
     await run(rig, 'crm_standby --node hp1 --update on; crm_resource --wait');
     const down = await expectFindings(
