@@ -125,7 +125,7 @@ describe('the causes on a pcs cluster', { skip: whyNoHosts() }, () => {
     await run(
       rig,
       `pcs resource create gw ocf:pacemaker:ping host_list=127.0.0.1 dampen=1s attempts=1 op monitor interval=5s clone --wait; sleep 3
-pcs constraint location service rule score=-INFINITY 'pingd lt 1 or not_defined pingd'; crm_standby --node hp2 --update on`,
+pcs constraint location service rule score=-INFINITY pingd lt 1 or not_defined pingd; crm_standby --node hp2 --update on`,
     );
     await rig.cluster.nodes[2].runOnConsole('systemctl stop pacemaker corosync');
     // With hp3 offline, a failover ends at the quorum, before any rule matters.

@@ -21,7 +21,8 @@ const gatewayOf = ({ address }: Host): string => address.replace(/\d+$/, '254');
 /** The layout of the Proxmox VE installer. The host must have Python. */
 export async function useIfupdown2(host: Host): Promise<void> {
   const layer = await packageLayer(await HostLab.prepare(console.log, host.debian), ['ifupdown2'], console.log);
-  const copy = `cd "$1" && sed 's|^/||' var/lib/dpkg/info/ifupdown2.list | while read -r path; do [ -d "$path" ] || ls -d "$path" 2>/dev/null; done |
+  // Debian 12 lists files below /lib and /sbin, which are links into /usr that the layer does not have.
+  const copy = `cd "$1" && sed -E 's#^/(s?bin|lib)/#/usr&#; s#^/##' var/lib/dpkg/info/ifupdown2.list | while read -r path; do [ -d "$path" ] || ls -d "$path" 2>/dev/null; done |
 tar -cf - -T - | tar -xf - --keep-directory-symlink -C "$2"`;
   await must('sh', ['-c', copy, 'sh', layer, host.path('/')]);
   await host.runOnConsole(
