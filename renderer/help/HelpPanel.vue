@@ -9,9 +9,11 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import TextInput from '../ui/TextInput.vue';
 import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
+import type { Product } from './manual-plugin.ts';
 import { listPassages, searchManual } from './manual-search.ts';
 import ManualPage from './ManualPage.vue';
 import ManualText from './ManualText.vue';
+import ProductBadge from './ProductBadge.vue';
 
 /** Docks beside the page, so that a guide can be followed while it is open. It explains that page, or shows the manual. */
 const help = computed(() => PAGES.get(SCREENS_PAGE)?.sections.find(({ anchor }) => anchor === route.value.screen));
@@ -20,7 +22,15 @@ const root = useTemplateRef('root');
 
 const query = ref('');
 const passages = computed(() => listPassages(PAGES));
-const results = computed(() => (query.value.trim() === '' ? null : searchManual(passages.value, query.value)));
+const product = computed((): Product | null => {
+  const capabilities = fleet.cluster?.capabilities;
+  if (capabilities?.proxmoxConfRules) return 'proxmox';
+  if (capabilities?.changeLive) return 'agent';
+  return capabilities?.pacemakerConfRules ? 'pacemaker' : null;
+});
+const results = computed(() =>
+  query.value.trim() === '' ? null : searchManual(passages.value, query.value, product.value),
+);
 const place = computed(() => manualAt.value && { ...manualAt.value, page: manualAt.value.page ?? CONTENTS });
 watch(manualAt, () => (query.value = ''));
 
@@ -63,13 +73,14 @@ function goBack(): void {
     <div v-if="results !== null" class="body" data-testid="manual-results">
       <p v-if="results.length === 0" class="muted" role="status">Nothing in the manual matches these words.</p>
       <button
-        v-for="{ page, anchor, title, text } in results"
+        v-for="{ page, anchor, products, title, text } in results"
         :key="`${page}#${anchor}`"
         type="button"
         class="result stack-0 breaks"
         @click="manualAt = { page, anchor }"
       >
         <strong>{{ title }}</strong>
+        <ProductBadge class="product" :products="products" />
         <span class="muted small-text">{{ text }}</span>
       </button>
     </div>
@@ -124,6 +135,10 @@ function goBack(): void {
   background: none;
   text-align: left;
   cursor: pointer;
+}
+
+.product {
+  align-self: flex-start;
 }
 
 .result:hover strong {

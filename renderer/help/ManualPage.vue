@@ -1,12 +1,14 @@
 <script setup lang="ts">
-import { useTemplateRef, watch } from 'vue';
+import { computed, useTemplateRef, watch } from 'vue';
 import type { LinkTarget } from '../../agent/cli/manual/links.ts';
 import { PAGES, wholePage } from './manual-pages.ts';
 import ManualText from './ManualText.vue';
+import ProductBadge from './ProductBadge.vue';
 
 /** Shows one page of the manual, scrolled to a heading. */
 const { place } = defineProps<{ place: LinkTarget }>();
 const emit = defineEmits<{ follow: [place: LinkTarget] }>();
+const page = computed(() => PAGES.get(place.page));
 const article = useTemplateRef('article');
 
 function scrollToPlace(): void {
@@ -20,8 +22,8 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
 </script>
 
 <template>
-  <article ref="article" tabindex="0" :aria-label="PAGES.get(place.page)?.title" data-testid="manual">
-    <h3 class="title-l">{{ PAGES.get(place.page)?.title }}</h3>
+  <article ref="article" tabindex="0" :aria-label="page?.title" data-testid="manual">
+    <h3 class="title-l">{{ page?.title }} <ProductBadge v-if="page" :products="page.products" /></h3>
     <ManualText :html="wholePage(place.page)" :page="place.page" @follow="emit('follow', $event)" />
   </article>
 </template>

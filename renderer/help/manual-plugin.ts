@@ -3,18 +3,27 @@ import { lexer, parser, Renderer, type Token } from 'marked';
 import type { Plugin } from 'vite';
 import { anchorOf } from '../../agent/cli/manual/links.ts';
 
-export interface HtmlPage {
-  readonly title: string;
-  /** The words of the page's comment `keywords:`, which only the search uses. */
+const PRODUCTS = ['agent', 'proxmox', 'pacemaker'] as const;
+export type Product = (typeof PRODUCTS)[number];
+
+/** The comments below a heading. */
+export interface Annotations {
+  /** The words of the comment `keywords:`, which only the search uses. */
   readonly keywords: string;
+  /** The comment `applies to:`. Without it, a section applies where its page does, and a page to every cluster. */
+  readonly products: readonly Product[];
+}
+
+export interface HtmlPage extends Annotations {
+  readonly title: string;
   /** The text between the title and the first heading. */
   readonly lead: string;
-  readonly sections: readonly {
+  readonly sections: readonly (Annotations & {
     readonly title: string;
     readonly anchor: string;
     readonly heading: string;
     readonly body: string;
-  }[];
+  })[];
 }
 
 export const manualAsHtml = (): Plugin => ({
@@ -45,6 +54,17 @@ class ManualRenderer extends Renderer {
   override html: Renderer['html'] = () => '';
 }
 
+function readAnnotations(body: readonly Token[], inherited: readonly Product[]): Annotations {
+  const comments = body.flatMap(({ raw, type }) => (type === 'html' ? raw : [])).join('');
+  const names = /<!-- applies to: (.*?) -->/.exec(comments)?.[1]?.split(', ');
+  const products = names?.map((name) => {
+    const product = PRODUCTS.find((known) => known === name);
+    if (product === undefined) throw new Error(`The manual has "applies to: ${name}". Use ${PRODUCTS.join(', ')}.`);
+    return product;
+  });
+  return { keywords: /<!-- keywords: (.*?) -->/.exec(comments)?.[1] ?? '', products: products ?? inherited };
+}
+
 export function htmlPage(markdown: string): HtmlPage {
   const html = (tokens: Token[]): string => parser(tokens, { renderer: new ManualRenderer() });
   const parts: { title: string; heading: Token; body: Token[] }[] = [];
@@ -54,11 +74,13 @@ export function htmlPage(markdown: string): HtmlPage {
   }
   const [top, ...rest] = parts;
   if (top === undefined) throw new Error('internal error: a page of the manual has no title');
+  const annotations = readAnnotations(top.body, PRODUCTS);
   return {
+    ...annotations,
     title: top.title,
-    keywords: /<!-- keywords: (.*?) -->/.exec(markdown)?.[1] ?? '',
     lead: html(top.body),
     sections: rest.map(({ body, heading, title }) => ({
+      ...readAnnotations(body, annotations.products),
       title,
       anchor: anchorOf(title),
       heading: html([heading]),

@@ -1,5 +1,5 @@
 /** Finds the sections of the manual that best match a query. Pure. */
-import type { HtmlPage } from './manual-plugin.ts';
+import type { HtmlPage, Product } from './manual-plugin.ts';
 import { toTerms } from './search-terms.ts';
 
 export interface Passage {
@@ -8,6 +8,7 @@ export interface Passage {
   /** The title of the page, and that of the section if it has one. */
   readonly title: string;
   readonly text: string;
+  readonly products: readonly Product[];
   /** How strongly the passage is about each of its terms. */
   readonly weights: ReadonlyMap<string, number>;
 }
@@ -17,6 +18,8 @@ const MAX_PER_PAGE = 3;
 /** A result must match this share of the query, in which rare terms count more. */
 const MIN_COVERAGE = 0.4;
 const WEIGHTS = { title: 4, keyword: 3, pageTitle: 1 };
+/** A passage for another type of cluster stays in the results, because the user may be about to build one. */
+const OTHER_PRODUCT = 0.4;
 const EXCERPT_LENGTH = 150;
 /** The characters that marked escapes. */
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" };
@@ -41,14 +44,14 @@ function weighTerms(text: string, emphasized: Partial<Record<keyof typeof WEIGHT
 }
 
 export const listPassages = (pages: ReadonlyMap<string, HtmlPage>): Passage[] =>
-  [...pages].flatMap(([page, { keywords, lead, sections, title }]) => {
+  [...pages].flatMap(([page, { keywords, lead, products, sections, title }]) => {
     const text = toText(lead);
     return [
-      { page, anchor: '', title, text, weights: weighTerms(text, { title, keyword: keywords }) },
-      ...sections.map(({ anchor, body, title: heading }) => {
+      { page, anchor: '', title, text, products, weights: weighTerms(text, { title, keyword: keywords }) },
+      ...sections.map(({ anchor, body, title: heading, ...section }) => {
         const content = toText(body);
-        const weights = weighTerms(content, { title: heading, pageTitle: title });
-        return { page, anchor, title: `${title} › ${heading}`, text: content, weights };
+        const weights = weighTerms(content, { title: heading, keyword: section.keywords, pageTitle: title });
+        return { page, anchor, title: `${title} › ${heading}`, text: content, products: section.products, weights };
       }),
     ];
   });
@@ -78,8 +81,8 @@ function completeTerms(passages: readonly Passage[], query: string): string[] {
   return [...new Set([...terms, shortest])];
 }
 
-/** The best match comes first, and its `text` is an excerpt. */
-export function searchManual(passages: readonly Passage[], query: string): Passage[] {
+/** The best match comes first, and its `text` is an excerpt. `product` is the type of the selected cluster. */
+export function searchManual(passages: readonly Passage[], query: string, product: Product | null = null): Passage[] {
   const terms = completeTerms(passages, query);
   const rarities = terms.flatMap((term) => {
     const count = passages.filter(({ weights }) => weights.has(term)).length;
@@ -91,7 +94,8 @@ export function searchManual(passages: readonly Passage[], query: string): Passa
     const coverage = matched.reduce((sum, { rarity }) => sum + rarity, 0) / total;
     if (matched.length === 0 || coverage < MIN_COVERAGE) return [];
     const strength = matched.reduce((sum, { rarity, term }) => sum + rarity * (passage.weights.get(term) ?? 0), 0);
-    return { passage, score: strength * coverage * rankPlace(passage, terms) };
+    const relevance = product === null || passage.products.includes(product) ? 1 : OTHER_PRODUCT;
+    return { passage, score: strength * coverage * relevance * rankPlace(passage, terms) };
   });
   const byScore = (a: { score: number }, b: { score: number }): number => b.score - a.score;
   return [...Map.groupBy(found.sort(byScore), ({ passage }) => passage.page).values()]

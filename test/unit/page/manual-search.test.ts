@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSources } from '../../../agent/cli/manual/manual.ts';
-import { htmlPage } from '../../../renderer/help/manual-plugin.ts';
-import { listPassages, searchManual } from '../../../renderer/help/manual-search.ts';
+import { htmlPage, type Product } from '../../../renderer/help/manual-plugin.ts';
+import { listPassages, searchManual, type Passage } from '../../../renderer/help/manual-search.ts';
 
 const QUERIES: Readonly<Record<string, string>> = {
   'change-address': `change ip address; changing the IP of a cluster node; move cluster to a new subnet; new ip range for all nodes
@@ -50,6 +50,39 @@ test('each guide is among the first three results for the words that administrat
     }),
   );
   assert.deepEqual(missed, []);
+});
+
+const SYMPTOMS: readonly (readonly [Product, string, string])[] = [
+  ['proxmox', 'two node cluster one node down cannot start vm', 'guides/lost-quorum.md#'],
+  ['proxmox', 'uninstall', 'installing.md#uninstall'],
+  ['proxmox', 'unexpected reboot', 'incidents.md#'],
+  ['proxmox', 'all nodes suddenly rebooted', 'incidents.md#'],
+  ['proxmox', 'node has a grey question mark', 'recovery.md#faults-of-a-proxmox-ve-node'],
+  ['proxmox', 'ipcc_send_rec failed: Connection refused', 'recovery.md#faults-of-a-proxmox-ve-node'],
+  ['proxmox', 'knet link down no active links', 'network.md#network-test'],
+  ['proxmox', 'upgrade cluster without downtime', 'rolling.md#'],
+  ['proxmox', 'reinstalled node same name', 'recovery.md#a-rebuilt-node'],
+  ['pacemaker', 'resource stopped and will not start', 'health-check.md#ha-guests-and-pacemaker-resources'],
+  ['pacemaker', 'node does not rejoin after reboot', 'recovery.md#repair-a-cluster'],
+  ['pacemaker', 'which ports to open', 'network.md#ports'],
+];
+
+test('a symptom leads to its section within the first three results', () => {
+  const missed = SYMPTOMS.flatMap(([product, query, wanted]) => {
+    const places = searchManual(passages, query, product).map(({ anchor, page }) => `${page}#${anchor}`);
+    return places.slice(0, 3).includes(wanted) ? [] : `${query}: ${places.slice(0, 3).join(', ')}`;
+  });
+  assert.deepEqual(missed, []);
+});
+
+test('the type of the cluster decides between passages, and the commands belong to the agent', () => {
+  const findFirst = (query: string, product: Product): Passage =>
+    searchManual(passages, query, product)[0] ?? assert.fail(query);
+  assert.deepEqual(findFirst('vm is locked', 'agent').products, ['agent']);
+  assert.ok(findFirst('vm is locked', 'proxmox').products.includes('proxmox'));
+  const commands = passages.filter(({ page }) => page.startsWith('commands/'));
+  assert.deepEqual([...new Set(commands.flatMap(({ products }) => products))], ['agent']);
+  assert.throws(() => htmlPage('# Page\n\n<!-- applies to: pve -->\n'), /Use agent, proxmox, pacemaker/);
 });
 
 test('the id of a finding and the name of a command lead to their entries', () => {
