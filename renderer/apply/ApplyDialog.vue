@@ -1,8 +1,10 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/core/conf/change-report/change-report.ts';
-import { setConfigVersion, type Machine } from '../../agent/core/conf/index.ts';
-import { checkProfile, type ProfileId } from '../../agent/core/conf/profiles.ts';
+import { setConfigVersion, type Diagnostic, type Machine } from '../../agent/core/conf/index.ts';
+import { formatGroup, groupProblems } from '../../agent/core/conf/problem-groups.ts';
+import type { ProfileId } from '../../agent/core/conf/profiles.ts';
+import { isAboutReload } from '../../agent/core/conf/review.ts';
 import { buildTimeline } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
 import { nameVersion } from '../../agent/core/conf/version-words.ts';
 import { repeatsIn } from '../../agent/core/health/older-findings.ts';
@@ -23,7 +25,7 @@ import VersionOffer from './VersionOffer.vue';
 import WakeOffer from './WakeOffer.vue';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
-const { cluster, text, current, digest, machines, profile } = defineProps<{
+const { cluster, text, current, digest, machines, profile, problems, rollbacks } = defineProps<{
   cluster: ClusterView;
   text: string;
   /** The file that the text was made from, and its digest. */
@@ -31,6 +33,10 @@ const { cluster, text, current, digest, machines, profile } = defineProps<{
   digest: string;
   machines: readonly Machine[];
   profile: ProfileId | undefined;
+  /** The problems that the editor shows. */
+  problems: readonly Diagnostic[];
+  /** The earlier applies of this edit that were not kept. */
+  rollbacks: string | null;
 }>();
 const emit = defineEmits<{ close: []; started: [planned: string] }>();
 
@@ -52,20 +58,27 @@ function look(): void {
       addsVersion.value && offeredVersion.value !== null ? setConfigVersion(text, offeredVersion.value) : text;
     const planned = await backend.planConf(cluster.id, wanted, digest);
     if (wanted === text) offeredVersion.value = planned.offeredVersion ?? null;
-    // Only this window knows the platform that the user has selected.
-    const ofProfile = profile === undefined ? [] : checkProfile(planned.text, profile, cluster);
-    const added = ofProfile.map(({ line, message, rule }) => ({ warning: `Line ${line}: ${message}`, rules: [rule] }));
-    const warnings = [...planned.warnings, ...added.map(({ warning }) => warning)];
-    const repeats = [...repeatsIn(planned), ...added];
     // An agent plans without the fencing setup of Pacemaker.
     const lacksFencing = cluster.fencing !== undefined && knownFactsOf(cluster).hasTree && !planned.merged;
     const timeline = lacksFencing ? buildTimeline(planned.text, { ...knownFactsOf(cluster), running: current }) : null;
-    plan.value = { ...planned, warnings, repeats, ...(timeline !== null && { timeline }) };
+    plan.value = { ...planned, ...(timeline !== null && { timeline }) };
     disarmHa.value = plan.value.ha?.needsDisarm ?? false;
   });
 }
 // Another apply may take the version while this dialog is open.
 watch([() => text, () => digest, addsVersion], () => starting.busy.value || look(), { immediate: true });
+
+/** The plan lacks the warnings that only this window has, such as those for the platform that the user has selected. */
+const shownPlan = computed((): ConfPlan | null => {
+  if (plan.value === null) return null;
+  const repeats = repeatsIn(plan.value);
+  const known = new Set(repeats.flatMap(({ rules }) => rules));
+  const added = groupProblems(
+    problems.filter((found) => found.severity === 'warning' && !isAboutReload(found) && !known.has(found.rule)),
+  ).map((group) => ({ warning: formatGroup(group), rules: [group.lead, ...group.others].map(({ rule }) => rule) }));
+  const warnings = [rollbacks ?? [], added.map(({ warning }) => warning), plan.value.warnings].flat();
+  return { ...plan.value, warnings, repeats: [...repeats, ...added] };
+});
 
 const request = computed((): ApplyConfRequest | null => {
   if (plan.value === null) return null;
@@ -140,14 +153,15 @@ const title = computed(() =>
       </Banner>
       <Banner v-if="refusal !== null" tone="bad" data-testid="refused-while-armed">{{ refusal }}</Banner>
       <PlanView
-        v-if="plan !== null"
+        v-if="shownPlan !== null"
         v-model:disarm-ha="disarmHa"
         v-model:raise-timers="raiseTimers"
-        :plan="plan"
+        :plan="shownPlan"
+        :current="current"
         :has-files="cluster.capabilities.shareFiles"
       >
         <!-- A merged plan starts from a newer file than the editor has. -->
-        <template v-if="!plan.merged" #export="{ shown }"
+        <template v-if="!shownPlan.merged" #export="{ shown }"
           ><ExportPlanMenu :describe="() => describeChange(shown)"
         /></template>
       </PlanView>

@@ -8,12 +8,13 @@ import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';
 import ConsequenceList from './ConsequenceList.vue';
 import FailureTimeline from './FailureTimeline.vue';
+import PlanDiff from './PlanDiff.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
 
 /** Shows the changes of an apply, and its effect on each node. */
-const { plan, hasFiles } = defineProps<{ plan: ConfPlan; hasFiles: boolean }>();
+const { plan, current, hasFiles } = defineProps<{ plan: ConfPlan; current: string; hasFiles: boolean }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 const raiseTimers = defineModel<boolean>('raiseTimers', { required: true });
@@ -66,6 +67,12 @@ const METHODS = {
 
 <template>
   <div class="plan" data-testid="apply-plan">
+    <PlanDiff :before="current" :after="plan.text" />
+    <Banner v-if="warnings.length > 0" tone="warn" data-testid="plan-warnings">
+      <ul class="stack-1" aria-label="Warnings">
+        <li v-for="warning in warnings" :key="warning">{{ warning }}</li>
+      </ul>
+    </Banner>
     <Banner v-if="plan.ha !== null" :tone="isHaAsAdvised ? 'accent' : 'warn'" data-testid="plan-ha">
       <p>
         {{ plan.ha.sentence }}
@@ -148,12 +155,6 @@ const METHODS = {
     <section v-if="plan.dependents?.some(({ verdict }) => verdict === 'warns' || verdict === 'follows')">
       <h3>Affected services</h3>
       <DependentAnswers :answers="plan.dependents" />
-    </section>
-    <section v-if="warnings.length > 0">
-      <h3>Warnings</h3>
-      <ul class="stack-1">
-        <li v-for="warning in warnings" :key="warning">{{ warning }}</li>
-      </ul>
     </section>
   </div>
 </template>

@@ -60,6 +60,19 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   };
 }
 
+const MAX_ROLLBACKS = 3;
+
+/** Describes the applies that had one of the draft's changes and were not kept, also if other applies came after them. */
+export function describeRollbacks(history: readonly Ended[], current: string, draft: string): string | null {
+  const wanted = new Set(changesOf(current, draft).map(wordsOf));
+  const sentences = history
+    .filter(({ after, before }) => changesOf(before, after).some((change) => wanted.has(wordsOf(change))))
+    .flatMap((ended) => rollbackCause([ended], draft)?.sentence ?? []);
+  if (sentences.length === 0) return null;
+  const times = ['once', 'twice'][sentences.length - 1] ?? `${sentences.length} times`;
+  return [`This edit, or a part of it, was tried ${times} before.`, ...sentences.slice(0, MAX_ROLLBACKS)].join(' ');
+}
+
 const changesOf = (before: string, after: string): Change[] =>
   changesBetween(parse(before), parse(after)).filter(
     (change) => change.kind !== 'value' || change.name !== 'config_version',

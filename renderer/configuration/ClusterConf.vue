@@ -13,7 +13,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import ApplyDialog from '../apply/ApplyDialog.vue';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';
 import { knownFactsOf } from '../apply/known-facts.ts';
-import { rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
+import { describeRollbacks, rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
 import { onOfferedConf } from '../routing/set-aside-link.ts';
@@ -337,6 +337,8 @@ watch(
       :digest="opened.file.digest"
       :machines="machines"
       :profile="facts.profile"
+      :problems="shownReview.problems"
+      :rollbacks="describeRollbacks(history, opened.file.text, text)"
       @started="started"
       @close="showApply = false"
     />

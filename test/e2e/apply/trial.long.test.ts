@@ -126,6 +126,13 @@ describe('on the demo', () => {
       .getByText('This change, applied in version 2, may have broken cluster communication.');
     assert.equal(await suspects.count(), 2);
     await inAllLooks(view, 'trial-afterwards');
+    await page.getByTestId('apply').click();
+    const warnings = page.getByTestId('plan-warnings');
+    await warnings.getByText('was tried once before. Version 2 was rolled back after').waitFor();
+    await warnings.getByText('may have broken cluster communication').first().waitFor();
+    assert.match(await page.getByTestId('apply-plan').innerText(), /^@@ [^]*^\+ +mcastport/m);
+    await inAllLooks(view, 'trial-review-again');
+    await page.keyboard.press('Escape');
     await show('topology');
   });
 

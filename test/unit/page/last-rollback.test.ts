@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
-import { rollbackCause, whyVersionSkips } from '../../../renderer/apply/last-rollback.ts';
+import { describeRollbacks, rollbackCause, whyVersionSkips } from '../../../renderer/apply/last-rollback.ts';
 
 const BEFORE = `logging {
   debug: off
@@ -121,4 +121,17 @@ test('a rollback that is not verified is not called one', () => {
     'Version 5 was not kept because it was not confirmed in time.',
     'Version 5 was not kept after cluster communication was interrupted.',
   ]);
+});
+
+test('the review counts every rollback of the edit, also before a change that was kept', () => {
+  const [failed] = ended('Quorum was lost. The old file is back.', withPort(BEFORE));
+  const [kept] = ended('', withDebug(BEFORE), 'confirmed');
+  const history = [kept, { ...failed, version: 6 }, failed];
+  const current = withDebug(BEFORE);
+  assert.match(
+    describeRollbacks(history, current, withPort(current)) ?? '',
+    /tried twice before\. Version 6 was rolled back .* Version 5 was rolled back /,
+  );
+  assert.equal(describeRollbacks(history, current, withToken(current)), null);
+  assert.equal(describeRollbacks(history, withPort(current), withToken(withPort(current))), null, 'it works now');
 });
