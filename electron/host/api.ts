@@ -422,7 +422,8 @@ export interface BackendApi
   /** Searches what was done to this cluster, or else to all clusters and hosts that can be reached. */
   tasks(query: TaskQuery, clusterId?: string): Promise<FoundTasks>;
 
-  addHost(host: HostAddress): Promise<{ id: string }>;
+  /** With `isReadOnly`, the host and its cluster are in read-only mode from the first login. */
+  addHost(host: HostAddress, isReadOnly?: boolean): Promise<{ id: string }>;
   /** The hosts in ~/.ssh/config, for import. */
   configuredHosts(): Promise<ConfiguredHost[]>;
   /** Changes how a host is named and reached. It keeps its place in the list. */

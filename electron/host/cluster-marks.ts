@@ -64,11 +64,13 @@ export function withMark(
   return [...others, { hosts, colour, readOnly }];
 }
 
-/** Is this a cluster in read-only mode, or one of its hosts? */
+/** Is this a cluster in read-only mode, one of its hosts, or a host that was added in that mode? */
 export function isReadOnly(marks: readonly SavedMark[], members: readonly Membership[], id: string): boolean {
   const host = members.find((member) => member.id === id);
-  if (host !== undefined && host.report === null && host.clusterId === null) {
-    return marks.some((mark) => mark.readOnly && mark.hosts.includes(id));
+  if (host?.clusterId === null) {
+    const own = marks.filter((mark) => mark.readOnly && mark.hosts.includes(id));
+    // A host that has left its cluster loses the cluster's mark.
+    return own.some((mark) => host.report === null || clusterOf(mark, members) === null);
   }
   return marksOf(marks, members)[host === undefined ? id : (host.clusterId ?? '')]?.readOnly === true;
 }

@@ -21,6 +21,7 @@ const emit = defineEmits<{ close: [] }>();
 const dialogs = useDialogs();
 const changed = useFleet().host(changedId);
 const form = reactive({ ...(changed === null ? emptyForm() : formOf(changed.host, changed.typedName)), ...known });
+const isReadOnly = ref(false);
 const tried = ref(false);
 const saving = useCall();
 const problems = computed(() => (tried.value ? hostProblems(form) : {}));
@@ -34,7 +35,7 @@ async function save(): Promise<void> {
   tried.value = true;
   if (Object.keys(hostProblems(form)).length > 0) return;
   const saved = await saving.run(async () => {
-    if (changedId === null) await backend.addHost(hostOf(form));
+    if (changedId === null) await backend.addHost(hostOf(form), isReadOnly.value);
     else await backend.changeHost(changedId, hostOf(form));
   });
   if (!saved) return;
@@ -69,6 +70,15 @@ async function save(): Promise<void> {
         hint="root, or a user with sudo privileges"
         :error="problems.user ?? null"
       />
+      <label v-if="changed === null && known.address === undefined" class="row-2">
+        <input v-model="isReadOnly" type="checkbox" data-testid="add-read-only" />
+        <span class="stack-0">
+          Read-only mode
+          <span class="muted small-text"
+            >Ringmaster changes nothing on this host or its cluster until you allow it.</span
+          >
+        </span>
+      </label>
       <TextField
         v-model="form.identityFile"
         label="Private key (optional)"
@@ -88,7 +98,12 @@ async function save(): Promise<void> {
       <Banner v-if="saving.error.value !== null" tone="bad">{{ saving.error.value }}</Banner>
     </form>
     <template #actions>
-      <Button v-if="changed === null" class="import" variant="ghost" @click="dialogs.open({ kind: 'import-hosts' })">
+      <Button
+        v-if="changed === null"
+        class="import"
+        variant="ghost"
+        @click="dialogs.open({ kind: 'import-hosts', isReadOnly })"
+      >
         Import from ~/.ssh/config…
       </Button>
       <Button @click="emit('close')">Cancel</Button>

@@ -12,6 +12,7 @@ import Name from '../ui/Name.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
 
+const { isReadOnly } = defineProps<{ isReadOnly: boolean }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const hosts = ref<readonly ConfiguredHost[] | null>(null);
@@ -41,7 +42,7 @@ async function add(): Promise<void> {
   const added = await adding.run(async () => {
     for (const { leadsTo: _, ...host } of hosts.value ?? []) {
       if (!chosen.value.includes(host.name)) continue;
-      await backend.addHost(host);
+      await backend.addHost(host, isReadOnly);
       chosen.value = chosen.value.filter((name) => name !== host.name);
     }
   });
@@ -57,7 +58,7 @@ onMounted(() =>
 
 <template>
   <Dialog
-    title="Import hosts from ~/.ssh/config"
+    :title="`Import hosts from ~/.ssh/config${isReadOnly ? ' in read-only mode' : ''}`"
     description="Ringmaster connects to these hosts the same way ssh does, and picks up later changes to the file."
     :width="640"
     data-testid="import-dialog"

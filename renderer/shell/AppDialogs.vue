@@ -46,7 +46,11 @@ const dialogs = useDialogs();
       @close="dialogs.close()"
     />
     <CaptureDialog v-else-if="dialogs.current.kind === 'capture'" @close="dialogs.close()" />
-    <ImportHostsDialog v-else-if="dialogs.current.kind === 'import-hosts'" @close="dialogs.close()" />
+    <ImportHostsDialog
+      v-else-if="dialogs.current.kind === 'import-hosts'"
+      :is-read-only="dialogs.current.isReadOnly === true"
+      @close="dialogs.close()"
+    />
     <OtherNodesDialog
       v-else-if="dialogs.current.kind === 'other-nodes'"
       :cluster-id="dialogs.current.clusterId"

@@ -102,7 +102,7 @@ type OpenDialog =
   | { readonly kind: 'ha'; readonly clusterId: string; readonly ask: HaQuestion }
   | { readonly kind: 'create'; readonly hostId: string }
   | { readonly kind: 'change-host'; readonly hostId: string }
-  | { readonly kind: 'import-hosts' }
+  | { readonly kind: 'import-hosts'; readonly isReadOnly?: boolean }
   | { readonly kind: 'other-nodes'; readonly clusterId: string }
   | { readonly kind: 'support-report'; readonly clusterId: string; readonly sinceMs: number }
   | { readonly kind: 'mark'; readonly clusterId: string }

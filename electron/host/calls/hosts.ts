@@ -34,9 +34,9 @@ const keyFingerprint = z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is n
 
 export const hostCalls = {
   addHost: {
-    input: z.tuple([hostAddress]),
+    input: z.tuple([hostAddress, z.boolean().optional()]),
     permission: 'always',
-    run: ({ fleet }, host) => ({ id: fleet.add(host) }),
+    run: ({ fleet }, host, isReadOnly) => ({ id: fleet.add(host, isReadOnly) }),
   },
   offerOtherNodes: {
     input: z.tuple([id]),

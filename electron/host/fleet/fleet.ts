@@ -225,6 +225,8 @@ export class Fleet {
     const cluster = this.clusters().find((known) => known.id === clusterId);
     if (!endsWork && cluster?.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
     if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
+    if (hosts.some((host) => host.id === id && host.report !== null && host.clusterId === null))
+      return 'This host was added in read-only mode. To make changes, remove it under Hosts and add it again.';
     const name = cluster?.name ?? "This host's cluster";
     return `${name} is in read-only mode in this app. To make changes, choose "Allow changes" at the top of the cluster page.`;
   }
@@ -270,12 +272,13 @@ export class Fleet {
     return this.#options.knownHostsFile;
   }
 
-  add(entry: HostAddress): string {
+  add(entry: HostAddress, readOnly = false): string {
     const id = `host-${randomBytes(6).toString('hex')}`;
     const host = this.#checked(id, entry);
     if (this.#listed().length >= MAX_HOSTS)
       throw new Error(`The list has ${MAX_HOSTS} hosts, which is the maximum. Remove one that you do not need.`);
-    this.#settings.save([...this.#listed(), { id, host }]);
+    const marks = [...this.#settings.marks, ...(readOnly ? [{ hosts: [id], colour: null, readOnly }] : [])];
+    this.#settings.save([...this.#listed(), { id, host }], { marks });
     this.#open(id, host, null);
     this.#changed();
     return id;

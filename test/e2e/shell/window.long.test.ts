@@ -9,8 +9,13 @@ import { repairButtonOfAlarm } from '../repair/repair-button.ts';
 
 let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
+const added: unknown[] = [];
 before(async () => {
   served = await serveInvented(inventedSnapshot([], 0));
+  served.api.addHost = async ({ address }, isReadOnly) => {
+    added.push([address, isReadOnly]);
+    return { id: 'new' };
+  };
   view = await openPage(served.address());
 });
 after(async () => {
@@ -57,6 +62,11 @@ test('the first screen offers an existing cluster first, and no page that would 
   const pages = await page.getByRole('navigation').locator('.text').allInnerTexts();
   assert.deepEqual(pages, ['Topology', 'Configuration', 'Timeline', 'Hosts']);
   await page.getByTestId('connect-cluster').click();
-  await page.getByLabel('Address', { exact: true }).waitFor();
-  await page.keyboard.press('Escape');
+  await page.getByLabel('Address', { exact: true }).fill('127.0.0.1');
+  await page.getByLabel('Read-only mode').check();
+  await view.screenshot('look/connect');
+  await page.getByRole('button', { name: 'Add and connect' }).click();
+  await page.getByTestId('add-host-dialog').waitFor({ state: 'detached' });
+  assert.deepEqual(added, [['127.0.0.1', true]]);
+  await page.evaluate("location.hash = '#/topology'");
 });

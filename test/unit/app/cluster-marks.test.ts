@@ -31,6 +31,16 @@ describe('the mark of a cluster', () => {
     assert.equal(followed(marks, [host('a', null, null), host('b', null, null)]), marks);
   });
 
+  test('protects a host that was added in read-only mode, and then its whole cluster', () => {
+    const added = [{ hosts: ['a'], colour: null, readOnly: true }];
+    const free = [host('a', null), host('b', null)];
+    assert.deepEqual(
+      ['a', 'b'].map((id) => isReadOnly(followed(added, free), free, id)),
+      [true, false],
+    );
+    for (const id of ['b', 'prod']) assert.ok(isReadOnly(added, [host('a', 'prod'), host('b', 'prod')], id));
+  });
+
   test('ends when the user takes it away', () => {
     assert.deepEqual(withMark(marks, [host('a', 'prod')], 'prod', { colour: null, readOnly: false }), []);
   });
