@@ -113,3 +113,49 @@ jobs:
         with:
           name: output-${{ matrix.suite }}
           path: artefacts
+
+  # The long tests run only a few cases of each matrix. A release runs all of them, each file in a job of its own.
+  matrices:
+    if: github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { file: hosts/edit-conf/apply-matrix-agent, cases: APPLY_MATRIX_COUNT=20 }
+          - { file: hosts/adopted/apply-matrix-pcs, cases: APPLY_MATRIX_COUNT=20 }
+          - { file: hosts/adopted/apply-matrix-proxmox, cases: APPLY_MATRIX_COUNT=20 }
+          - { file: hosts/addresses/address-matrix-agent, cases: ADDRESS_MATRIX_ONLY=all }
+          - { file: hosts/addresses/address-matrix-pcs, cases: ADDRESS_MATRIX_ONLY=all }
+          - { file: hosts/addresses/address-matrix-proxmox, cases: ADDRESS_MATRIX_ONLY=all }
+          - { file: hosts/repair/split-brain-agent, cases: SPLIT_CASES=. }
+          - { file: hosts/repair/split-brain-pcs, cases: SPLIT_CASES=. }
+          - { file: hosts/repair/split-brain-proxmox, cases: SPLIT_CASES=. }
+          - { file: hosts/health/broken-states-agent, cases: BROKEN_STATES_SEED=1 }
+          - { file: hosts/health/broken-states-pcs, cases: BROKEN_STATES_SEED=1 }
+          - { file: hosts/health/broken-states-proxmox, cases: BROKEN_STATES_SEED=1 }
+          - { file: hosts/forecast/power-cuts-agent, cases: POWER_CUTS_SEED=1 }
+          - { file: hosts/forecast/power-cuts-pcs, cases: POWER_CUTS_SEED=1 }
+          - { file: hosts/forecast/power-cuts-proxmox, cases: POWER_CUTS_SEED=1 }
+          - { file: hosts/adopted/proxmox/join-and-rename, cases: INTERRUPTIONS=. }
+          - { file: hosts/adopted/rename-pcs, cases: INTERRUPTIONS=. }
+          - { file: node/guests/gate/guest-meetings, cases: MEETINGS=. }
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    env:
+      FILE: test/${{ matrix.file }}.long.test.ts
+      CASES: ${{ matrix.cases }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci
+      - name: Install what the file needs, and run its default cases
+        run: npm run test:long -- "$FILE"
+      # test:long would kill a file that takes much longer than its default cases.
+      - name: Run all cases
+        run: env "$CASES" node build/runtime.cjs "$FILE"

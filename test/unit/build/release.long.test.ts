@@ -55,6 +55,16 @@ test('actionlint accepts the workflows, and shellcheck their scripts', { skip: n
   }
 });
 
+test('the release runs matrices that exist, with variables that the tests describe', () => {
+  const read = (path: string): string => readFileSync(join(project, path), 'utf8');
+  const rows = [...read('.github/workflows/test.yml').matchAll(/\{ file: (\S+), cases: (\w+)=/g)];
+  assert.ok(rows.length > 0);
+  for (const [, file, variable = ''] of rows) {
+    assert.ok(existsSync(join(project, `test/${file}.long.test.ts`)), file);
+    assert.ok(read('test/README.md').includes(variable), variable);
+  }
+});
+
 test('electron-builder reads and accepts the settings of every package', async () => {
   const { getConfig, validateConfiguration } = createRequire(import.meta.url)(
     'app-builder-lib/out/util/config/config.js',
