@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { findRivalLines, renameAliases, type NodeNames } from '../core/conf/renamed-host.ts';
+import { findRivalLines, renameAliases, withFormerAddresses, type NodeNames } from '../core/conf/renamed-host.ts';
 import { editHostsFile, hasName, HOSTS_FILE, withNames } from '../core/conf/hosts-file.ts';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
@@ -39,11 +39,12 @@ function isReadOnly(file: string): boolean {
   }
 }
 
-const namesOf = (from: string, to: string): NodeNames => ({
-  from,
-  to,
-  addresses: Object.values(networkInterfaces()).flatMap((found) => found?.map(({ address }) => address) ?? []),
-});
+const namesOf = (hosts: string, from: string, to: string): NodeNames =>
+  withFormerAddresses(hosts, {
+    from,
+    to,
+    addresses: Object.values(networkInterfaces()).flatMap((found) => found?.map(({ address }) => address) ?? []),
+  });
 
 export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'home' | 'hostname' | 'root'>): HostName {
   const copy = join(home, 'hosts.before-rename');
@@ -60,14 +61,15 @@ export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'ho
         return 'the host name is set by RINGMASTER_HOSTNAME, and must be changed there';
       const fixed = ['/etc', HOSTNAME_FILE, HOSTS_FILE].find(isReadOnly);
       if (fixed !== undefined) return `${fixed} is read-only or immutable: make it writable`;
-      const [rival] = findRivalLines(read(HOSTS_FILE)?.split('\n') ?? [], namesOf(from, to));
+      const hosts = read(HOSTS_FILE) ?? '';
+      const [rival] = findRivalLines(hosts.split('\n'), namesOf(hosts, from, to));
       return rival === undefined
         ? null
         : `${HOSTS_FILE} maps ${rival.names.join(', ')} to ${rival.address}, which is not an address of this node: correct that line, or choose another name`;
     },
     change: (from, to) => {
       const hosts = read(HOSTS_FILE) ?? '';
-      const changed = withHostName(hosts, namesOf(from, to));
+      const changed = withHostName(hosts, namesOf(hosts, from, to));
       if (changed !== hosts) {
         replaceFile(copy, hosts);
         replaceFile(HOSTS_FILE, changed);
@@ -77,7 +79,7 @@ export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'ho
     changeBack: (from, to) => {
       const before = read(copy);
       // Somebody may have changed the file since: then the new name stays in it.
-      if (before !== null && read(HOSTS_FILE) === withHostName(before, namesOf(from, to)))
+      if (before !== null && read(HOSTS_FILE) === withHostName(before, namesOf(before, from, to)))
         replaceFile(HOSTS_FILE, before);
       beCalled(from);
     },

@@ -1,6 +1,6 @@
 /** The host name and the lines of /etc/hosts that follow a rename, and the limits of the programs that receive them. Pure. */
 import { readIpv4, specialOf } from './address.ts';
-import { hasAddress, hasName, isNameOf, parseHostsLine, type HostsEntry } from './hosts-file.ts';
+import { hasAddress, hasName, isNameOf, parseHostsFile, parseHostsLine, type HostsEntry } from './hosts-file.ts';
 import { checkNodeName } from './valid-names.ts';
 
 export interface Names {
@@ -54,6 +54,18 @@ export function whyNoCertificate(name: string, searchDomain: string | null): str
 /** Only its address tells whose line it is: a BMC or a host at another site may have the same name in another domain. */
 const isLineOfNode = (entry: HostsEntry, { addresses, isOnPeer = false }: NodeNames): boolean =>
   specialOf(entry.address) === 'loopback' ? !isOnPeer : addresses.some((address) => hasAddress(entry, address));
+
+/**
+ * "pvecm readdress" does not edit /etc/hosts, so the line of a node may have an address that the node has given up. The exact host
+ * name identifies that line, unless a line with one of the node's present network addresses has the name too.
+ */
+export function withFormerAddresses(hosts: string, names: NodeNames): NodeNames {
+  const named = parseHostsFile(hosts).filter(
+    (entry) => hasName(entry, names.from) && specialOf(entry.address) !== 'loopback',
+  );
+  if (named.some((entry) => isLineOfNode(entry, names))) return names;
+  return { ...names, addresses: [...names.addresses, ...named.map(({ address }) => address)] };
+}
 
 /** Returns the names of a line after the rename, each with its domain. */
 export function renameAliases(entry: HostsEntry, names: NodeNames): readonly string[] {

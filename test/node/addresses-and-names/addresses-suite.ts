@@ -40,8 +40,6 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
       leave(former);
       await sleep(6_000);
       for (const node of NODES) assert.ok(lab.whole(node), `${node} needs the old network no more`);
-      // A rename recognizes the lines of a node by their address.
-      for (const node of NODES) lab.run(node, `sed -i 's/^${former}[.]/10.99.0./' /etc/hosts`);
     });
 
     test('do not matter to names: the cluster gets another one without a refused write, and a node with its guests', async () => {

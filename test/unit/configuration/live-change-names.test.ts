@@ -5,6 +5,7 @@ import { Renaming } from '../../../agent/changes/addresses-and-names/renaming.ts
 import type { TreeAccess } from '../../../agent/node/node.ts';
 import { withHostName } from '../../../agent/os/host-name.ts';
 import { newsFor } from '../../../agent/rollout/news/news.ts';
+import { findRivalLines, withFormerAddresses } from '../../../agent/core/conf/renamed-host.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 
 const NAMES = { from: 'pve3', to: 'web3', addresses: ['10.0.0.3'] };
@@ -22,6 +23,19 @@ describe('a new host name in /etc/hosts', () => {
       withHostName('10.9.0.3 pve3.ipmi.lan\n127.0.1.1 pve3\n', NAMES),
       '10.9.0.3 pve3.ipmi.lan\n127.0.1.1 web3 pve3\n',
     );
+  });
+
+  test('is added to a line with the former address of the node, so that the old name can return', () => {
+    const before = '127.0.1.1 pve3\n10.1.0.3 pve3.lan pve3\n10.9.0.3 pve3.ipmi.lan\n';
+    const after = withHostName(before, withFormerAddresses(before, NAMES));
+    assert.equal(after, '127.0.1.1 web3 pve3\n10.1.0.3 web3.lan web3 pve3.lan pve3\n10.9.0.3 pve3.ipmi.lan\n');
+    const back = withFormerAddresses(after, { ...NAMES, from: 'web3', to: 'pve3' });
+    assert.deepEqual(findRivalLines(after.split('\n'), back), []);
+  });
+
+  test('is not given to a namesake while the node has a line with its present address', () => {
+    const hosts = '10.0.0.3 pve3\n10.8.0.3 pve3.site2.lan pve3\n';
+    assert.equal(withHostName(hosts, withFormerAddresses(hosts, NAMES)), hosts.replace('pve3', 'web3 pve3'));
   });
 
   test('that cannot be set fails the stage, so that the rename is rolled back', () => {
