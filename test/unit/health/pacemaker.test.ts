@@ -115,6 +115,30 @@ test('what an administrator has switched off is a note at most', () => {
   assert.equal(answerOf(cluster, 'workloads', 'report'), 'off: Depends on old, which is disabled.');
 });
 
+test('a resource that needs the promoted instance of a clone with target-role=Unpromoted is drawn with that reason', () => {
+  // The edits are those of "pcs constraint colocation add report with Promoted db-clone" and "pcs resource meta db-clone target-role=Unpromoted".
+  const { cib = '', monitor = '', ...others } = load('deliberately-off');
+  const cluster = assessAnswers({
+    ...others,
+    cib: cib
+      .replace(
+        /<rsc_order [^>]*>/,
+        '<rsc_colocation id="c" rsc="report" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>',
+      )
+      .replace(
+        '<meta_attributes id="db-clone-meta_attributes">',
+        '$&<nvpair id="r" name="target-role" value="Unpromoted"/>',
+      ),
+    monitor: monitor
+      .replace(/(<resource id="db" [^>]*)role="(?:Unp|P)romoted"/g, '$1role="Unpromoted" target_role="Unpromoted"')
+      .replace('<clone id="db-clone" ', '$&target_role="Unpromoted" '),
+  });
+  const reason = 'Depends on db, which is kept unpromoted by its target-role.';
+  assert.equal(describeTopology(cluster).off?.find(({ ids }) => ids.includes('report'))?.reason, reason);
+  assert.match(cluster.verdict.headline, /report is stopped, because it depends on db/);
+  assert.equal(cluster.verdict.level, 'good');
+});
+
 test('without an answer of the scheduler, recovery is unknown and raises no alarm', () => {
   const { scheduler: _, ...answers } = load('bans-prevent-failover');
   assert.deepEqual(
