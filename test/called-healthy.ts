@@ -1,6 +1,7 @@
 /** The rules for the status "Healthy" that several suites share. */
 import { withEffects, type Finding } from '../agent/core/health/finding.ts';
-import { describeStatus, listCheckRows } from '../agent/core/health/presenter/check-rows.ts';
+import { listCheckRows } from '../agent/core/health/presenter/check-rows.ts';
+import { verdictTone } from '../agent/core/health/presenter/label.ts';
 import { listProblems } from '../agent/core/health/presenter/problems.ts';
 import type { ShownCluster } from '../agent/core/health/presenter/shown.ts';
 
@@ -18,7 +19,8 @@ export const listImpairedChecks = (cluster: ShownCluster): string[] =>
 
 /** A sentence for each check that is worse than the status. */
 export function listStatusErrors(cluster: ShownCluster): string[] {
-  const { label, tone } = describeStatus(cluster);
+  const { label } = cluster.health;
+  const tone = verdictTone(cluster.health);
   const allowed = ['passed', 'off', ...(tone === 'good' ? [] : ['unknown'])];
   if (cluster.health.level !== 'good') allowed.push('warning', ...(tone === 'bad' ? ['error'] : []));
   return listCheckRows(cluster, listProblems(cluster), null).flatMap(({ state, status, title }) =>

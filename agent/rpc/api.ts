@@ -29,6 +29,7 @@ import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts'
 import type { FileHistory } from '../changes/edit-files/file-history.ts';
 import type { StoredVersion } from '../pmxcfs/history/version.ts';
 import type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
+import type { Acknowledgement } from '../core/health/past-events.ts';
 import type { Standby } from '../node/standby.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import type { RemovalRequest } from '../changes/remove/remove-node.ts';
@@ -154,6 +155,8 @@ export interface NodeReport {
   readonly guestsWaiting?: string | null;
   /** The nodes of the cluster that are in standby. Missing from older agents, and while it cannot be read. */
   readonly standby?: readonly Standby[];
+  /** The acknowledged events in /etc/pve. Missing if there are none, and from older agents. */
+  readonly acknowledged?: readonly Acknowledgement[];
   /** The merges whose discarded changes are not dismissed. Missing from older agents, and while /etc/pve cannot be read. */
   readonly setAside?: readonly SetAsideSummary[];
   /** Only while the node lacks the votes for quorum, and has a watchdog that resets it then. Missing from older agents. */
@@ -343,6 +346,8 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   tasks(query: TaskQuery): Promise<readonly Task[]>;
   /** Stores the findings of the app's check-up for `pvecm status`. Resolves to false when /etc/pve has not taken them. */
   keepCheckup(findings: readonly StoredFinding[]): Promise<boolean>;
+  /** Stores in the tree that these events are acknowledged. Missing in older agents. */
+  acknowledge(events: readonly Acknowledgement[]): Promise<void>;
   /** Cancels an operation at its next safe point. */
   cancel(operation: string): void;
 }

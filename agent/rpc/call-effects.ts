@@ -139,8 +139,9 @@ const CALL_EFFECTS: CallEffects = {
   storageContent: READS,
   proveShared: READS,
   changeStorage: RECORDS_ITSELF,
-  // It stores a result, and changes nothing that the cluster acts on.
+  // These two store something about the health, and change nothing that the cluster acts on.
   keepCheckup: READS,
+  acknowledge: READS,
   tasks: READS,
   cancel: READS,
 };

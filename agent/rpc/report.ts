@@ -18,6 +18,7 @@ import { armedWatchdog, recentSbd } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../core/health/node/reported.ts';
 import { STORE_FAILED } from '../core/health/node/store-fault.ts';
+import { readAcknowledged } from '../node/acknowledged.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { isOpen, joiningOf } from '../core/rollout/record.ts';
 import { changeUnderWay, lastRollout } from '../rollout/store.ts';
@@ -56,6 +57,12 @@ export async function composeReport(
   const summaries = isClustered ? readOpenSummaries(node.tree).catch(() => null) : null;
   const setAsideRead = summaries && withDeadline(node.clock, summaries);
   const joiningRead = isClustered ? withDeadline(node.clock, listJoining(node)) : null;
+  const acknowledgedRead = isClustered
+    ? withDeadline(
+        node.clock,
+        readAcknowledged(node.tree).catch(() => null),
+      )
+    : null;
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,
     isClustered ? withDeadline(node.clock, openFirewallChange(node, firewallTrial())) : null,
@@ -75,6 +82,7 @@ export async function composeReport(
   ]);
   const setAside = await setAsideRead;
   const joining = await joiningRead;
+  const acknowledged = await acknowledgedRead;
   const told = apply === 'late' ? null : latest;
   const status = node.engine.status();
   const findings = await inspect({ status, services, fileSystem: told });
@@ -107,6 +115,7 @@ export async function composeReport(
     underWay: underWay === 'late' ? null : underWay,
     ...(Array.isArray(joining) && joining.length > 0 && { joining }),
     ...(Array.isArray(standby) && { standby }),
+    ...(Array.isArray(acknowledged) && acknowledged.length > 0 && { acknowledged }),
     ...(Array.isArray(setAside) && { setAside }),
     ...(watchdog !== null && watchdog !== 'late' && { watchdog }),
     ...(armed !== null && { armedWatchdog: armed }),

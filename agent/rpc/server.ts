@@ -56,6 +56,7 @@ import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import { throwIfCancelled, type Watcher } from '../core/procedure.ts';
 import { checkGate, checkLocalFileSystem } from '../changes/check-gate.ts';
 import { readStoredFinding } from '../core/health/older-findings.ts';
+import { acknowledge } from '../node/acknowledged.ts';
 import { keepCheckup } from '../inspect/full-check/last-checkup.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
@@ -366,6 +367,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     ...rollingCalls(node),
     markStandby: (request) => markStandby(node, request),
     keepCheckup: (findings) => keepCheckup(node, findings.map(readStoredFinding)),
+    acknowledge: (events) => acknowledge(node.tree, events, node.clock.now()),
     tasks: async (query) => node.tasks.search(query),
     cancel: (operation) => operations.get(operation)?.abort(),
   };

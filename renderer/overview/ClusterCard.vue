@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { describeStatus } from '../../agent/core/health/presenter/check-rows.ts';
+import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
@@ -19,7 +19,7 @@ import { count } from '../words/time.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
-const status = computed(() => describeStatus(cluster));
+const tone = computed(() => verdictTone(cluster.health));
 const nodes = computed(() => nodeFacts(cluster, brokenIn(cluster), fleet.reportOf));
 const address = computed(() => fragmentOf({ screen: 'topology', rest: '', cluster: cluster.id, query: {} }));
 const guests = computed(() => {
@@ -40,10 +40,10 @@ const about = computed(() =>
 
 <template>
   <div class="place">
-    <a class="card" :class="status.tone" :href="address" :data-testid="`cluster-${cluster.name}`">
+    <a class="card" :class="tone" :href="address" :data-testid="`cluster-${cluster.name}`">
       <span class="row-2 spread">
         <Name class="name title-l" :text="cluster.name" />
-        <Badge v-if="cluster.health.isSound" :tone="status.tone" dot>{{ status.label }}</Badge>
+        <Badge v-if="cluster.health.isSound" :tone="tone" dot>{{ cluster.health.label }}</Badge>
       </span>
       <span class="about truncate">{{ about }}</span>
       <span class="marks">

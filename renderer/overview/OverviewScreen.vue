@@ -17,7 +17,9 @@ const clusters = computed(() =>
 const subtitle = computed(() => {
   const troubled = fleet.clusters.filter(({ health }) => health.level !== 'good').length;
   const nodes = fleet.clusters.reduce((sum, { members }) => sum + members.length, 0);
-  const state = troubled === 0 ? 'all healthy' : `${troubled} ${troubled === 1 ? 'needs' : 'need'} attention`;
+  const unverified = fleet.clusters.filter(({ health }) => health.unverified.length > 0).length;
+  const calm = unverified === 0 ? 'all healthy' : `${unverified} partly verified`;
+  const state = troubled === 0 ? calm : `${troubled} ${troubled === 1 ? 'needs' : 'need'} attention`;
   return `${count(fleet.clusters.length, 'cluster')} with ${count(nodes, 'node')}, ${state}`;
 });
 </script>

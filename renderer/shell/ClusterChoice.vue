@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { Camera, ChevronsUpDown } from '@lucide/vue';
 import { computed } from 'vue';
-import { describeStatus } from '../../agent/core/health/presenter/check-rows.ts';
 import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { markEntries } from '../color-and-read-only/mark-menu.ts';
@@ -31,12 +30,11 @@ const shown = computed(() => {
   const isOld = silentSince.value !== null || asOfMs !== null;
   // "Healthy" would be said too early while the first check-up runs.
   const isUnchecked = health.level === 'good' && checkup.last === null && checkup.isRunning;
-  const { label, tone } = describeStatus(fleet.cluster);
   return {
     name,
     isOld: isOld && health.level !== 'unreachable',
-    tone: isUnchecked ? 'quiet' : tone,
-    state: isUnchecked ? 'Checking…' : isOld && health.isSound ? 'No response' : label,
+    tone: isUnchecked ? 'quiet' : verdictTone(health),
+    state: isUnchecked ? 'Checking…' : isOld && health.isSound ? 'No response' : health.label,
     isToldHere: health.isSound && !isOld,
   };
 });

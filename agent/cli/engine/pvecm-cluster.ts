@@ -68,10 +68,10 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const assessed = await ownVerdict(node, seen);
       const { checkup, health: verdict, refusing } = assessed;
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
-      const { headline, level, survives } = verdict;
+      const { headline, label, level, survives } = verdict;
       const checks = verdict.checks.map(printedCheck);
       const examined = checkup && { ...checkup, findings: checkup.findings.map(printedFinding) };
-      const judged = { verdict: { level, headline, survives }, checks, checkup: examined, watchdog };
+      const judged = { verdict: { level, label, headline, survives }, checks, checkup: examined, watchdog };
       const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting, ...judged };
       if (status.state.kind === 'down') {
         if (options.json === true) answer(options, found, '');
@@ -133,13 +133,19 @@ const RETURN_ONE_BY_ONE =
 
 /** It comes last, because programs read the lines of corosync-quorumtool by their place. */
 function formatVerdict(
-  { headline, isSound, label }: Verdict,
+  { headline, label, level, unverified }: Verdict,
   checkup: LastCheckup | null,
   watchdog: ArmedWatchdog | null,
 ): string {
   const made = checkup === null ? '' : `the health check of ${formatDate(new Date(checkup.atMs))}`;
+  const more =
+    (checkup?.findings.length ?? 0) > 0
+      ? ' Run "pvecm doctor" for details.'
+      : level === 'good' && unverified.length > 0
+        ? ' Run "pvecm doctor" to check all nodes now.'
+        : '';
   const lines = [
-    ...(isSound ? [] : [label]),
+    label,
     headline,
     ...(watchdog === null
       ? []
@@ -150,7 +156,7 @@ function formatVerdict(
       ? 'No health check has been run yet. Run "pvecm doctor".'
       : checkup.isOld
         ? `This status includes results from ${made}, which is outdated. Run "pvecm doctor" to repeat the check.`
-        : `This includes ${made}.${checkup.findings.length > 0 ? ' Run "pvecm doctor" for details.' : ''}`,
+        : `This includes ${made}.${more}`,
   ];
   return `\n${heading('Verdict')}${lines.map((line) => `${visibleLine(line)}\n`).join('')}`;
 }

@@ -14,7 +14,7 @@ import { Peers, Unreachable } from '../../node/peers/peers.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { startProgram, type Started } from '../../os/run-program.ts';
 import { err, messageOf, type Result } from '../../core/result.ts';
-import { ownReport, type OwnReport } from './own-facts.ts';
+import { ownReport, readOwnAcknowledged, type OwnReport } from './own-facts.ts';
 import type { NodeState } from '../pvecm-context.ts';
 
 const REPORT = { name: 'report', command: `${AGENT_PROGRAM} own-report` };
@@ -43,7 +43,7 @@ export async function observeNodes(node: Node, state: NodeState, isFullCheck: bo
         mayHaveLinkDown: true,
       };
       const isSelf = member.nodeId === self;
-      const questions = listQuestions(subject, isFullCheck);
+      const questions = listQuestions(subject, isFullCheck, isSelf);
       const told = await (isSelf ? askSelf(questions) : askOther(node, name, questions, () => refusing.add(name)));
       if (!told.ok) return { name, reason: told.error };
       const report = isSelf ? own : reportIn(told.value);
@@ -59,25 +59,27 @@ export async function observeNodes(node: Node, state: NodeState, isFullCheck: bo
   const examined = asked.filter((result) => result.observation !== undefined);
   const local = examined.find(({ report }) => report === own);
   const hosts = [...examined, ...(local ? [] : [{ id: '', observation: observeAgent(own, 0) }])];
-  return { own, asked, examined, local, refusing, hosts: hosts.map((host) => ({ ...host, isLive: true })) };
+  const acknowledged = await readOwnAcknowledged(node, state);
+  return {
+    own,
+    asked,
+    examined,
+    local,
+    refusing,
+    acknowledged,
+    hosts: hosts.map((host) => ({ ...host, isLive: true })),
+  };
 }
 
-/** These say nothing about a node with our agent. The last two may take half a minute, and this command tests the logins itself. */
-const SKIPPED = [
-  'objects',
-  'tool-signs',
-  'pve-version',
-  'crm-version',
-  'pcsd',
-  'tree-mount',
-  'unit-log',
-  'peer-logins',
-];
+/** These say nothing about a node with our agent. The last one may take half a minute. */
+const SKIPPED = ['objects', 'tool-signs', 'pve-version', 'crm-version', 'pcsd', 'tree-mount', 'unit-log'];
 
 /** The questions of the observation and of the health check. Each read of a hung /etc/pve takes its time limit, so those come last. */
-function listQuestions(subject: Subject, isFullCheck: boolean): Question[] {
+function listQuestions(subject: Subject, isFullCheck: boolean, isSelf: boolean): Question[] {
   const usable = [undefined, ...(subject.usesCorosync ? ['corosync', 'pacemaker'] : [])];
-  const observed = QUESTIONS.filter(({ name, needs }) => usable.includes(needs) && !SKIPPED.includes(name));
+  // The logins of this command test the way from this node to the others.
+  const skipped = isFullCheck && !isSelf ? SKIPPED : [...SKIPPED, 'peer-logins'];
+  const observed = QUESTIONS.filter(({ name, needs }) => usable.includes(needs) && !skipped.includes(name));
   return [...observed, ...(isFullCheck ? questionsFor(subject) : []), ...pickQuestions('tree-conf')];
 }
 

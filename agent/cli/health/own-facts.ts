@@ -1,6 +1,8 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses } from '../../core/health/baseline/compare.ts';
+import { buildChecks } from '../../core/health/checks/answers.ts';
+import { withPassedCheckup } from '../../core/health/checks/evidence-age.ts';
 import { runChecks } from '../../core/health/checks/run-checks.ts';
 import { loginsRefused } from '../../core/health/faults/ssh.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
@@ -10,6 +12,7 @@ import { finding, type Finding } from '../../core/health/finding.ts';
 import type { AssessedCluster } from '../../core/health/presenter/shown.ts';
 import { verdictOf } from '../../core/health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/full-check/last-checkup.ts';
+import { readAcknowledged } from '../../node/acknowledged.ts';
 import type { Node } from '../../node/node.ts';
 import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';
 import { readStandby } from '../../node/standby.ts';
@@ -17,6 +20,7 @@ import { withinOr } from '../../os/wait.ts';
 import type { Standby } from '../../rpc/api.ts';
 import { diskVersionOf, rejectedConf } from '../../rpc/report.ts';
 import type { NodeState } from '../pvecm-context.ts';
+import { findOwnFencings } from './own-fencings.ts';
 
 /** `underWay`: the open change of the cluster, from a command that may wait for /etc/pve. */
 export function ownReport(node: Node, state: NodeState, underWay: string | null = node.onTrial() && ON_TRIAL) {
@@ -73,11 +77,25 @@ async function findApplyLosses(node: Node): Promise<Finding[]> {
   return [finding('rollback-incomplete', 'error', message, { detail: describeLosses(health.losses) })];
 }
 
-/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: an emptied /etc/pve, the nodes that let no other in, and an incomplete rollback. */
+export const readOwnAcknowledged = async (node: Node, state: NodeState) =>
+  state.tree === null ? [] : orNone(readAcknowledged(node.tree));
+
+/** The report of a node says nothing about HA, so these checks would otherwise count as not used. */
+const UNSEEN_HA = (['workloads', 'recovery'] as const).map(
+  (check) => ({ check, answer: 'unknown', subjects: [] }) as const,
+);
+
+/**
+ * The verdict as this node sees it, with the findings of the last check-up. `refusing` has the findings whose advice `pvecm status`
+ * prints: an emptied /etc/pve, the nodes that let no other in, an incomplete rollback, and a recent fencing.
+ */
 export async function ownVerdict(
   node: Node,
   state: NodeState,
 ): Promise<AssessedCluster & { checkup: LastCheckup | null; refusing: readonly Finding[] }> {
+  const fencingsRead = readOwnAcknowledged(node, state).then((acknowledged) =>
+    findOwnFencings({ ...ownReport(node, state), acknowledged }),
+  );
   const [checkup, standby, lost, harm] =
     state.tree === null
       ? [null, [], [], []]
@@ -95,9 +113,12 @@ export async function ownVerdict(
     .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
     .map(loginsRefused);
   const { checks, findings } = runChecks(facts);
-  const verdict = verdictOf(facts.cluster, checks, [...findings, ...refusing, ...harm, ...examined]);
+  const { findings: fencings, hasHa } = await fencingsRead;
+  const own = buildChecks([...checks.flatMap(({ results }) => results), ...(hasHa ? UNSEEN_HA : [])], []);
+  const known = checkup?.isEvidence === true ? withPassedCheckup(own, checkup.atMs) : own;
+  const verdict = verdictOf(facts.cluster, known, [...findings, ...refusing, ...harm, ...examined, ...fencings]);
   const emptied = findings.filter(({ id }) => id === TREE_EMPTIED.id);
-  return { facts: facts.cluster, health: verdict, checkup, refusing: [...emptied, ...refusing, ...harm] };
+  return { facts: facts.cluster, health: verdict, checkup, refusing: [...emptied, ...refusing, ...harm, ...fencings] };
 }
 
 const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

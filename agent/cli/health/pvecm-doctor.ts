@@ -3,10 +3,12 @@ import type { Command } from 'commander';
 import { listed } from '../../core/conf/named-node.ts';
 import { nextStepText } from '../../core/health/advice-text.ts';
 import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/full-check/checkup.ts';
-import { NOT_LASTING, type Finding } from '../../core/health/finding.ts';
+import { NOT_LASTING, withEffects, type Finding } from '../../core/health/finding.ts';
+import { listAcknowledgements } from '../../core/health/past-events.ts';
+import { acknowledge } from '../../node/acknowledged.ts';
 import { messageOf } from '../../core/result.ts';
-import { inLines } from '../../core/visible-text.ts';
-import { checkCluster } from './check-cluster.ts';
+import { inLines, visibleLine } from '../../core/visible-text.ts';
+import { checkCluster, type CommandCheckup } from './check-cluster.ts';
 import { printedFindings } from './printed-findings.ts';
 import { answer, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
@@ -18,9 +20,11 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
   program
     .command('doctor')
     .description('run a health check on all nodes and suggest fixes')
+    .option('--acknowledge', 'first acknowledge the warnings about past events, such as a fencing')
     .addOption(jsonOption)
-    .action(async (options: JsonOption) => {
+    .action(async (options: JsonOption & { acknowledge?: boolean }) => {
       try {
+        if (options.acknowledge === true) await acknowledgeEvents(context);
         const checkup = inLines(await checkCluster(context.node, await context.look()));
         answer(options, { ...checkup, findings: printedFindings(checkup.findings) }, checkupText(checkup));
         context.exitCode = EXIT_CODES[checkup.verdict];
@@ -29,6 +33,18 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
         context.exitCode = EXIT_USAGE;
       }
     });
+}
+
+async function acknowledgeEvents(context: PvecmContext): Promise<void> {
+  const { node } = context;
+  const { findings } = await checkCluster(node, await context.look());
+  const all = findings.flatMap(withEffects).filter(({ events = [] }) => events.length > 0);
+  if (all.length === 0) return;
+  await acknowledge(node.tree, all.flatMap(listAcknowledgements), node.clock.now()).catch((error: unknown) => {
+    throw new Error(`cannot store the acknowledgement in /etc/pve: ${messageOf(error)}`);
+  });
+  // Standard output is the result of the health check, which may be JSON.
+  for (const { lead } of all) complain(`Acknowledged: ${visibleLine(lead)}\n`);
 }
 
 const labelled = (label: string, text = ''): string[] => (text === '' ? [] : [`  ${label}: ${text}`]);
@@ -58,12 +74,16 @@ const findingLines = ({
   ...(fault === undefined ? [] : [`  See "${fault}" in man pvecm.`]),
 ];
 
-export function checkupText(checkup: Checkup): string {
-  const { examined, findings, silent } = checkup;
+export function checkupText(checkup: CommandCheckup): string {
+  const { examined, findings, silent, status } = checkup;
   const gaps = uncheckedWords(checkup);
   const lacking = silent.length === 0 ? '' : ` ${listed(silent.map(({ name }) => name))} did not respond.`;
   return [
     `${verdictWords(checkup)}. Examined ${examined.length} of ${examined.length + silent.length} nodes.${lacking}`,
+    // The findings explain every other status.
+    ...(status === undefined
+      ? []
+      : [`Status: ${status.label}.${status.level === 'good' ? ` ${status.headline}` : ''}`]),
     ...findings.flatMap(findingLines),
     ...(gaps.length === 0 ? [] : ['', 'Not checked:', ...gaps.map((line) => `  ${line}`)]),
     '',

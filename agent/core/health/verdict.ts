@@ -5,15 +5,18 @@
 import { listCauses } from './causes.ts';
 import { buildChecks, listFindings, type Check } from './checks/answers.ts';
 import { rateMembership, type Membership } from './checks/membership.ts';
+import { listUnverified } from './checks/unverified.ts';
 import type { ReportedFacts } from './cluster/facts.ts';
 import { withEntry, entryOf, isInHeadline } from './faults/catalogue.ts';
-import { HARMS, withEffects, worstFirst, type Finding } from './finding.ts';
+import { HARMS, withEffects, worstFirst, type CheckId, type Finding } from './finding.ts';
 import { findReset, isDown, listOutages, type Outage, type Reset } from './harms.ts';
 import { composeAlarm, describeAlarm, type Alarm } from './presenter/alarm.ts';
 import { rateStatus } from './presenter/label.ts';
 
 export interface Verdict extends Pick<Membership, 'label' | 'level' | 'survives'> {
   readonly checks: readonly Check[];
+  /** The checks that apply to this cluster and have no answer. */
+  readonly unverified: readonly CheckId[];
   /** Nothing calls for an alarm. There may be warnings, and HA may lack a spare node because the others are out on purpose. */
   readonly isSound: boolean;
   /** What is wrong, or that nothing is. */
@@ -58,7 +61,9 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
   const warnings = causes.filter((cause) => withEffects(cause).some(({ severity }) => severity !== 'info'));
   const willReset = reset !== null && !reset.isUncertain;
   const down = outages.filter(isDown).length;
-  const { reservation, ...status } = rateStatus({ membership, answered, faults, warnings, down, willReset });
+  const unverified = listUnverified(checks, facts);
+  const rated = { membership, answered, faults, warnings, down, willReset, unverified };
+  const { reservation, ...status } = rateStatus(rated);
   const alarm =
     status.isSound || !isLive
       ? [membership.headline, ...(isLive && reservation !== undefined ? [reservation] : [])]
@@ -70,6 +75,7 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
     ...status,
     survives: status.level === 'split-brain' ? 0 : membership.survives,
     checks,
+    unverified,
     alarm: sentences,
     headline: describeAlarm(sentences),
     causes,

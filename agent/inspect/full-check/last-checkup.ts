@@ -4,6 +4,7 @@
  */
 import * as z from 'zod/mini';
 import type { EngineStatus } from '../../core/engine/engine.ts';
+import { EXPIRED_MS } from '../../core/health/checks/evidence-age.ts';
 import { FATES, FIXES, SEVERITIES, type Finding } from '../../core/health/finding.ts';
 import { readStoredFinding, toStoredFinding } from '../../core/health/older-findings.ts';
 import type { Node } from '../../node/node.ts';
@@ -29,6 +30,8 @@ const stored = z.object({
   atMs: z.number(),
   /** The `ringOf` the cluster at that time. */
   ring: z.string(),
+  /** All six checks had an answer, and none failed. Only `pvecm doctor` of releases after 0.4.0 writes it. */
+  hasPassed: z.exactOptional(z.boolean()),
   findings: z.array(
     z.object({
       id: z.string(),
@@ -57,6 +60,8 @@ export interface LastCheckup {
   readonly atMs: number;
   /** The cluster has changed since, or a day has passed. */
   readonly isOld: boolean;
+  /** All six checks passed then, and that is recent enough to count as evidence. */
+  readonly isEvidence?: true;
   /** The errors and warnings that no live report has. */
   readonly findings: readonly Finding[];
 }
@@ -65,12 +70,22 @@ const ringOf = ({ configVersion, members }: EngineStatus): string =>
   [configVersion, ...members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId)].join(' ');
 
 /** Resolves to false when /etc/pve has not taken them. The former check-up then stays, with its date. */
-export async function keepCheckup({ clock, engine, tree }: Node, findings: readonly Finding[]): Promise<boolean> {
+export async function keepCheckup(
+  { clock, engine, tree }: Node,
+  findings: readonly Finding[],
+  hasPassed = false,
+): Promise<boolean> {
   const status = engine.status();
   if (status === null) return false;
   const write = async (): Promise<boolean> => {
     const faults = findings.filter(({ severity }) => severity !== 'info').map(toStoredFinding);
-    const kept = stored.parse({ format: CHECKUP_FORMAT, atMs: clock.now(), ring: ringOf(status), findings: faults });
+    const kept = stored.parse({
+      format: CHECKUP_FORMAT,
+      atMs: clock.now(),
+      ring: ringOf(status),
+      findings: faults,
+      ...(hasPassed && { hasPassed }),
+    });
     await makeFolder(tree, FOLDER);
     await tree.write(FILE, toBase64(`${JSON.stringify(kept)}\n`));
     return true;
@@ -85,14 +100,16 @@ export async function keepCheckup({ clock, engine, tree }: Node, findings: reado
 /** Null when there is none, and when it cannot be read. */
 export async function lastCheckup({ clock, tree }: Node, status: EngineStatus): Promise<LastCheckup | null> {
   const read = async (): Promise<LastCheckup> => {
-    const { atMs, findings, ring } = stored.parse(JSON.parse((await readOrNull(tree, FILE)) ?? ''));
+    const { atMs, findings, hasPassed, ring } = stored.parse(JSON.parse((await readOrNull(tree, FILE)) ?? ''));
     // A change of HA, the firewall or a storage shows only in the log of tasks.
     const task = lastTask(taskFolder(nodeLayout()));
     // eslint-disable-next-line no-restricted-syntax -- Another node may have stored this time, and a jump only changes a hint.
     const ageMs = clock.now() - atMs;
+    const isOld = ring !== ringOf(status) || (task?.endedMs ?? task?.startedMs ?? 0) > atMs || ageMs > DAY_MS;
     return {
       atMs,
-      isOld: ring !== ringOf(status) || (task?.endedMs ?? task?.startedMs ?? 0) > atMs || ageMs > DAY_MS,
+      isOld,
+      ...(hasPassed === true && !isOld && Math.abs(ageMs) < EXPIRED_MS && { isEvidence: true }),
       findings: findings.map(readStoredFinding),
     };
   };

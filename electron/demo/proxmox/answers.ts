@@ -89,7 +89,17 @@ const SOFTWARE = {
 };
 
 /** These ask for files and programs that a plain Proxmox VE does not have. */
-const ABSENT = ['installation', 'cib', 'sbd-details', 'scheduler', 'pcsd', 'failure-log', 'backup', 'certificates'];
+const ABSENT = [
+  'installation',
+  'cib',
+  'sbd-details',
+  'scheduler',
+  'pcsd',
+  'failure-log',
+  'fencing-log',
+  'backup',
+  'certificates',
+];
 /** The model has no sockets, and an empty list would mean that Corosync does not listen. */
 const NOT_MODELED = ['network-sockets'];
 const OF_COROSYNC = [

@@ -127,6 +127,7 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   clearHaError: 'long',
   pauseHa: 'long',
   keepCheckup: 'quick',
+  acknowledge: 'quick',
   tasks: 'quick',
   probeNetwork: 'long',
   probeReports: 'quick',
@@ -134,7 +135,7 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   cancel: 'long',
 };
 
-const QUICK_CHANGES: readonly string[] = ['resumeRolling', 'abortRolling', 'keepCheckup'];
+const QUICK_CHANGES: readonly string[] = ['resumeRolling', 'abortRolling', 'keepCheckup', 'acknowledge'];
 
 /** The other quick calls only read. */
 export const mayChange = (call: string): boolean =>

@@ -15,6 +15,7 @@ import { SEVERITIES } from '../../../agent/core/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/core/health/link-history/series.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
 import * as z from 'zod';
+import { MAX_ACKNOWLEDGED } from '../../../agent/core/health/past-events.ts';
 import type { GuestNumbers } from '../../../agent/core/conf/guest-numbers.ts';
 import { readReport, type HostReport } from '../../../agent/core/probe/report.ts';
 import { parseTask } from '../../../agent/core/task-log/task.ts';
@@ -271,6 +272,11 @@ const report = z
     armedWatchdog: watchdog,
     standby: standby.optional().catch(undefined),
     setAside,
+    acknowledged: z
+      .array(z.object({ fault: name, node: name, atMs: time }))
+      .max(MAX_ACKNOWLEDGED)
+      .optional()
+      .catch(undefined),
   })
   // Some earlier agents add an observation. The app makes its own.
   .transform(({ observation: _, ...fields }) => fields);

@@ -63,6 +63,9 @@ export const checkupCalls = {
       acknowledgements.add(fleet.cluster(clusterId).id, events);
       fleet.reassess();
       changed();
+      // Our agent stores it too, for "pvecm status". Without quorum that fails, and only this computer knows of it.
+      const writer = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('acknowledge'));
+      if (fleet.refusal(clusterId) === null) await writer?.client?.acknowledge(events).catch(() => undefined);
       // The findings of a health check count until the next one.
       const { news = [] } = checkups.stateOf(fleet.cluster(clusterId)).last ?? {};
       if (news.some((found) => events.some(({ fault }) => fault === found.fault))) await checkups.run(clusterId);

@@ -1,6 +1,6 @@
 /**
  * Stores the past events that the administrator has acknowledged, such as fencings: acknowledged.json in the settings directory.
- * Acknowledging must work without quorum and in read-only mode, so the cluster does not store it. An older release leaves this file alone.
+ * Acknowledging must work without quorum and in read-only mode, so it does not depend on the cluster. An older release leaves this file alone.
  */
 import { join } from 'node:path';
 import * as z from 'zod';

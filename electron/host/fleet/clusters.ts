@@ -13,6 +13,7 @@ import {
 } from '../../../agent/core/health/cluster/identify.ts';
 import { contradictEachOther } from '../../../agent/core/health/cluster/partitions.ts';
 import type { ClusterState } from '../api.ts';
+import { isOfDemo } from './demo-runs.ts';
 import { clusterView, observeCluster, type KnownHost } from './cluster-view.ts';
 import { observedHostOf, type HostReport } from './host-report.ts';
 
@@ -115,7 +116,7 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
         const before = views.get(id) ?? null;
         const own = group.reports.map(({ source }) => source);
         const others = reports.filter((report) => !own.includes(report) && report.lab === own[0]?.lab);
-        const surroundings = { others, ...operationOn(id) };
+        const surroundings = { others, isSimulated: isOfDemo(id), ...operationOn(id) };
         const newest = clusterView(id, group.name, own, hosts, before?.view ?? null, nowMs, surroundings);
         if (newest === null) continue;
         inputs.set(id, [own, hosts, newest, nowMs, surroundings]);

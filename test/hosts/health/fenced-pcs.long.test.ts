@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { describeStatus } from '../../../agent/core/health/presenter/check-rows.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { PcsRig } from '../../fixes/pcs-rig.ts';
@@ -23,7 +22,7 @@ describe('a fenced node of a pcs cluster', { skip: whyNoHosts() }, () => {
   /** "Healthy" counts only once the app has read all nodes, and all checks have passed. */
   async function waitForStatus(label: string): Promise<void> {
     const isShown = (): boolean =>
-      find()?.facts.nodes.every(({ hasReported }) => hasReported) === true && describeStatus(view()).label === label;
+      find()?.facts.nodes.every(({ hasReported }) => hasReported) === true && view().health.label === label;
     assert.ok(await until(isShown, 120_000, 500), JSON.stringify([find()?.health.headline, find()?.health.checks]));
   }
 
@@ -53,6 +52,16 @@ describe('a fenced node of a pcs cluster', { skip: whyNoHosts() }, () => {
     assert.match(view().health.headline, /hp3 was fenced at [\d: -]+ UTC\.$/);
     assert.deepEqual([view().health.level, view().health.isSound], ['notice', true]);
     assert.deepEqual((await rig.app.api.planRepair(view().id, {})).causes, []);
+  });
+
+  test('the warning survives a cleanup of the fencing history, also one that the app did not see', async () => {
+    rig.app.close();
+    const [hp1] = rig.cluster.nodes;
+    await hp1.run('pcs stonith history cleanup');
+    assert.doesNotMatch(await hp1.run('crm_mon --one-shot --output-as=xml'), /<fence_event/);
+    rig = { ...rig, app: appWith(rig.cluster.lab, settings) };
+    await waitForStatus('hp3 was fenced');
+    assert.match(view().health.headline, /hp3 was fenced at /, 'the first fencing is still acknowledged');
   });
 
   test('the health check tests pcsd again', async () => {

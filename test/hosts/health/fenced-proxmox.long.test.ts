@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { listAcknowledgements } from '../../../agent/core/health/past-events.ts';
-import { describeStatus } from '../../../agent/core/health/presenter/check-rows.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { ProceduresOnPve } from '../adopted/proxmox/procedures-on-pve.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
@@ -23,9 +22,7 @@ describe('resets on Proxmox VE', { skip: whyNoHosts() }, () => {
   }
 
   const waitForStatus = (label: string): Promise<void> =>
-    waitFor(
-      () => on.cluster.facts.nodes.every((node) => node.hasReported) && describeStatus(on.cluster).label === label,
-    );
+    waitFor(() => on.cluster.facts.nodes.every((node) => node.hasReported) && on.cluster.health.label === label);
 
   before(async () => {
     on = await ProceduresOnPve.up({ hasShortHaRounds: true });

@@ -41,7 +41,7 @@ const viewOf = (report: NodeReport) => clusterView('c', 'c', [heard(report)], []
 test('the report of the agent is converted, and has no key', { skip: process.platform !== 'linux' }, async (t) => {
   const node = new StoredNode();
   const report = await readReport(t, node);
-  assert.equal(viewOf(report).health.label, 'Healthy');
+  assert.equal(viewOf(report).health.label, 'Partly verified');
   const key = readFileSync(join(node.root, 'etc/corosync/authkey'));
   assert.ok(!JSON.stringify(report).includes(key.toString('base64').slice(0, 20)));
 });
@@ -52,5 +52,8 @@ test('the report of a released agent is converted', { skip: whyNoRelease }, asyn
   const { diskConf, engine } = observedHostOf(heard(report)).observation;
   assert.deepEqual([diskConf.state, valueOf(engine)?.quorum.quorate], ['unreadable', true]);
   const { health, members } = viewOf(report);
-  assert.deepEqual([health.label, members.map(({ name, state }) => `${name} ${state}`)], ['Healthy', ['pve1 member']]);
+  assert.deepEqual(
+    [health.label, members.map(({ name, state }) => `${name} ${state}`)],
+    ['Partly verified', ['pve1 member']],
+  );
 });

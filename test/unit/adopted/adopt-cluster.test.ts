@@ -440,7 +440,7 @@ describe('a node that runs Corosync without Pacemaker', () => {
     adopted(NAMES.map((name, index) => ({ name, facts: facts(name, answers[index]) }))).view.health;
 
   test('puts the cluster at risk without a health check', () => {
-    assert.equal(healthOf(running, running, running).label, 'Healthy');
+    assert.equal(healthOf(running, running, running).label, 'Partly verified');
     assert.equal(healthOf(running, stopped, running).headline, 'Pacemaker is not running on db2.');
     const configured = {
       packages,
@@ -453,7 +453,7 @@ describe('a node that runs Corosync without Pacemaker', () => {
   });
 
   test('is no fault where Pacemaker is only installed, and unknown where the node has not told what runs', () => {
-    assert.equal(healthOf(stopped, stopped, stopped).label, 'Healthy');
+    assert.equal(healthOf(stopped, stopped, stopped).label, 'Partly verified');
     assert.equal(healthOf(running, { packages, running: { kind: 'late' } }, running).label, 'Unknown');
   });
 });

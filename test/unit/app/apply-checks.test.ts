@@ -71,7 +71,7 @@ test('an idle cluster is asked once, and a kept trial once more', async (context
   [world.cluster, world.answer] = [onTrial('confirm'), health('trial')];
   await pass(10);
   assert.equal(world.calls, 1 + 5);
-  assert.deepEqual([view().applyCheck?.comparison?.losses, view().health.label], [[], 'Healthy']);
+  assert.deepEqual([view().applyCheck?.comparison?.losses, view().health.label], [[], 'Partly verified']);
 
   [world.cluster, world.answer, world.calls] = [{ ...IDLE, configVersion: APPLY.version }, null, 0];
   assert.deepEqual([view().applyCheck, view().trial], [undefined, undefined]);
@@ -128,7 +128,7 @@ test('a rollback that differs is never healthy, and is polled until it holds', a
   assert.equal(view().findings[0]?.message, 'The rollback of version 15 is not verified yet. SSH timed out.');
   world.answer = health('rollback');
   await pass(5);
-  assert.deepEqual([view().health.label, view().applyCheck], ['Healthy', undefined]);
+  assert.deepEqual([view().health.label, view().applyCheck], ['Partly verified', undefined]);
   world.calls = 0;
   await pass(120);
   assert.equal(world.calls, 0);
@@ -141,14 +141,14 @@ test('a rollback that holds ends the trial at once', async (context) => {
   [world.cluster, world.answer] = [IDLE, health('rollback')];
   const verified = checks.verifyRollback(IDLE.id, APPLY);
   await pass(0.5);
-  assert.deepEqual([await verified, view().trial, view().health.label], [null, undefined, 'Healthy']);
+  assert.deepEqual([await verified, view().trial, view().health.label], [null, undefined, 'Partly verified']);
 });
 
 test('a rollback from before the app started is found, also after an error', async (context) => {
   const { pass, view, world } = open(context);
   world.answer = new Error('Not connected yet.');
   await pass(1);
-  assert.equal(view().health.label, 'Healthy');
+  assert.equal(view().health.label, 'Partly verified');
   world.answer = health('rollback', STOPPED);
   await pass(3);
   assert.deepEqual([view().findings[0]?.id, view().trial], ['rollback-incomplete', undefined]);

@@ -70,7 +70,7 @@ test('a mounted /etc/pve does not make a host with our agent one of Proxmox VE',
   }
   assert.equal(isProxmox(read(1, { installation: '' }).observation), true);
   const { findings, health } = view(...NAMES.map((_, index) => hostOf(index + 1)));
-  assert.deepEqual([health.label, findings], ['Healthy', []]);
+  assert.deepEqual([health.label, findings], ['Partly verified', []]);
 });
 
 test('the two links of the bundled engine are no leftover of Corosync 2', () => {

@@ -40,11 +40,11 @@ const all = (answers: Answers): HostReading[] => NAMES.map((name) => facts(name,
 const idsOf = ({ findings }: ClusterState): string[] =>
   findings.flatMap(({ id, severity }) => (severity === 'info' ? [] : id));
 
-test('Healthy needs a DC, and every resource in its requested state', () => {
-  assert.equal(assess(all(pacemaker())).health.label, 'Healthy');
-  assert.equal(assess(all(pacemaker({ on: '', resource: 'target_role="Stopped"' }))).health.label, 'Healthy');
+test('a status without a fault needs a DC, and every resource in its requested state', () => {
+  assert.equal(assess(all(pacemaker())).health.label, 'Partly verified');
+  assert.equal(assess(all(pacemaker({ on: '', resource: 'target_role="Stopped"' }))).health.label, 'Partly verified');
   const unmanaged = assess(all(pacemaker({ resource: 'managed="false"' })));
-  assert.deepEqual([unmanaged.health.label, unmanaged.findings[0]?.summary], ['Healthy', 'app is unmanaged']);
+  assert.deepEqual([unmanaged.health.label, unmanaged.findings[0]?.summary], ['Partly verified', 'app is unmanaged']);
   for (const [answers, words] of [
     [pacemaker({ dc: '' }), /no DC/],
     [pacemaker({ on: '' }), /\. app is down\./],
@@ -221,7 +221,7 @@ const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}
   NAMES.map((name) => facts(name, { ...proxmox({ guests: name === 'db1' ? 'vm:100' : '', ...scene }), ...more }));
 
 test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', () => {
-  assert.equal(assess(onProxmox()).health.label, 'Healthy');
+  assert.equal(assess(onProxmox()).health.label, 'Partly verified');
   assert.equal(assess(onProxmox({}, { state: 'error' })).health.headline, 'HA resource vm:100 has failed.');
   const stopped = onProxmox({ system: said('db1 systemd'), 'ha-node': said('watchdog closed') }).slice(0, 1);
   assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not running on db1,/);

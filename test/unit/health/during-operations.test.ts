@@ -112,7 +112,7 @@ test('no alarm after a join, although the host had no corosync.conf a moment ago
     null,
     0,
   );
-  assert.deepEqual([view?.health.label, view?.findings], ['Healthy', []]);
+  assert.deepEqual([view?.health.label, view?.findings], ['Partly verified', []]);
 });
 
 const failed = pacemaker({ resource: 'failed="true"' });

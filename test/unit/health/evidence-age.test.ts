@@ -1,8 +1,10 @@
 /** A check passes only on fresh evidence, and tells its age. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeStatus, listCheckRows } from '../../../agent/core/health/presenter/check-rows.ts';
+import { listCheckRows } from '../../../agent/core/health/presenter/check-rows.ts';
+import { verdictTone } from '../../../agent/core/health/presenter/label.ts';
 import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
+import { trayView } from '../../../electron/attention.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { said } from '../adopted/recorded-cluster.ts';
 import { assess, logins, read } from './proxmox-scenes.ts';
@@ -26,7 +28,15 @@ test('a passed check has the time of its oldest evidence, and is unknown once th
   assert.deepEqual(rateManagement(withLoginsOfAge(30_000)), ['passed', null]);
   assert.deepEqual(rateManagement(withLoginsOfAge(180_000)), ['passed', NOW_MS - 180_000]);
   assert.deepEqual(rateManagement(withLoginsOfAge(601_000)), ['unknown', null]);
-  assert.deepEqual(describeStatus(withLoginsOfAge(601_000)), { label: 'Partly verified', tone: 'quiet' });
+});
+
+test('an unknown check is part of the verdict, so the tray names it too, and the level stays', () => {
+  const cluster = withLoginsOfAge(601_000);
+  const { label, level } = cluster.health;
+  assert.deepEqual([label, level, verdictTone(cluster.health)], ['Partly verified', 'good', 'quiet']);
+  const { isTroubled, lines } = trayView({ clusters: [cluster], hosts: [] });
+  assert.match(lines.map(({ text }) => text).join(), /Not verified: .*Node management/);
+  assert.equal(isTroubled, false);
 });
 
 test('a login that has just failed is no longer "passed", although another node has logged in there', () => {

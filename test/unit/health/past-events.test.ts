@@ -51,7 +51,7 @@ describe('on Pacemaker', () => {
 
   test('an acknowledgement holds for the history of every node, and not for the next fencing', () => {
     const acknowledged = listAcknowledgements(findWarning(see(readHistory([100]))) ?? assert.fail());
-    assert.equal(see(readHistory([100]), acknowledged).health.label, 'Healthy');
+    assert.equal(see(readHistory([100]), acknowledged).health.label, 'Partly verified');
     const again = findWarning(see(readHistory([60, 100]), acknowledged));
     assert.equal(again?.message, 'db2 was fenced at 2023-11-14 22:12:20 UTC.');
   });
@@ -66,10 +66,32 @@ describe('on Pacemaker', () => {
       assert.equal(findWarning(see(readings)), undefined);
   });
 
-  test('a command has only a note, so that its exit code stays', () => {
-    const hosts = readHistory([100]).map(({ observation }, index) => ({ id: `${index}`, isLive: true, observation }));
-    const { findings, verdict } = checkUp({ hosts }, []);
-    assert.deepEqual([verdict, findings.find(({ id }) => id === 'node-fenced')?.severity], ['healthy', 'info']);
+  describe('after a cleanup of the history', () => {
+    /** The line is from the journal of Pacemaker 3.0.0. */
+    const line = (ageS: number, target: string, by = 'db1'): string =>
+      `${NOW_S - ageS}.221927 db pacemaker-fenced[297]:  notice: Operation 'reboot' targeting ${target} by ${by} for pacemaker-controld.304@db1: OK (complete)`;
+    const readJournals = (logs: Readonly<Record<string, string[]>>): HostReading[] =>
+      NAMES.map((name) => facts(name, { ...pacemaker(), 'fencing-log': said(logs[name]?.join('\n') ?? '') }));
+
+    test('the journal keeps the warning, and an earlier acknowledgement still holds', () => {
+      const readings = readJournals({ db1: [line(100, 'db2')], db3: [line(80, 'db2')] });
+      assert.equal(findWarning(see(readings))?.message, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
+      const acknowledged = listAcknowledgements(findWarning(see(readHistory([100]))) ?? assert.fail());
+      assert.equal(findWarning(see(readings, acknowledged)), undefined);
+    });
+
+    test('no fencing is lost although each node lacks its own', () => {
+      const one = line(300, 'db1');
+      const two = line(200, 'db2');
+      const three = line(100, 'db3');
+      const readings = readJournals({ db1: [two, three], db2: [one, three], db3: [one, two] });
+      assert.equal(see(readings).health.label, 'db1, db2 and db3 were fenced');
+    });
+
+    test('a manual confirmation and a removed node raise none', () => {
+      const readings = readJournals({ db1: [line(100, 'db2', 'a human'), line(100, 'db9')] });
+      assert.equal(findWarning(see(readings)), undefined);
+    });
   });
 });
 

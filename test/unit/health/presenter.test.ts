@@ -9,6 +9,7 @@ import { describeAlarm } from '../../../agent/core/health/presenter/alarm.ts';
 import { listCheckRows } from '../../../agent/core/health/presenter/check-rows.ts';
 import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { findWorkloadFaults } from '../../../agent/core/health/presenter/workload-faults.ts';
+import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { listNodeStates } from '../../../renderer/configuration/picture/diagram-state.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
@@ -94,21 +95,28 @@ test('a node whose Corosync has stopped is not called down, and an unknown check
   assert.equal(configuration?.summary, 'Cannot be checked without hp1.');
 });
 
-test('the workloads do not pass while the state of a guest is unknown', () => {
+test('the workloads do not pass while neither the page nor its node knows the state of a guest', () => {
   const guests = [inventedGuest(900, { name: 'lab', node: 'hp1', state: 'unknown' })];
-  const row = listCheckRows(withGuests(findHealthyView('proxmox'), guests), [], null).find(
-    ({ id }) => id === 'workloads',
-  );
-  assert.deepEqual([row?.state, row?.summary], ['unknown', 'Not verified for lab.']);
+  const cluster = withGuests(findHealthyView('proxmox'), guests);
+  const rate = (hasReported: boolean): unknown[] => {
+    const facts = { ...cluster.facts, nodes: cluster.facts.nodes.map((node) => ({ ...node, hasReported })) };
+    const row = listCheckRows({ ...cluster, facts }, [], null).find(({ id }) => id === 'workloads');
+    return [row?.state, row?.summary];
+  };
+  assert.deepEqual(rate(false), ['unknown', 'Not verified for lab.']);
+  assert.deepEqual(rate(true), ['passed', null]);
 });
 
 test('a check that a healthy demo cannot answer is called not simulated', () => {
   const healthy = findHealthyView('proxmox');
   const results = [{ check: 'reboot', answer: 'unknown', subjects: ['hp1'] }] as const;
   const health = { ...healthy.health, checks: [{ id: 'reboot', answer: 'unknown', results }] as const };
-  const describe = (realMachines: boolean): string | undefined =>
-    listCheckRows({ ...healthy, health, capabilities: { ...healthy.capabilities, realMachines } }, [], null)[0]?.status;
-  assert.deepEqual([describe(true), describe(false)], ['Unknown', 'Not simulated']);
+  const describe = (facts: ClusterView['facts']): unknown[] => [
+    listCheckRows({ ...healthy, health, facts }, [], null)[0]?.status,
+    verdictOf(facts, health.checks, []).label,
+  ];
+  assert.deepEqual(describe(healthy.facts), ['Unknown', 'Partly verified']);
+  assert.deepEqual(describe({ ...healthy.facts, isSimulated: true }), ['Not simulated', 'Healthy']);
 });
 
 test('a drained node of Proxmox VE is in maintenance mode, and any other is in standby', () => {

@@ -64,7 +64,7 @@ test('a healthy cluster passes all six checks, and a recording without the new f
   );
   assert.deepEqual(
     [old.health.label, ...old.health.checks.slice(3).map(({ answer }) => answer)],
-    ['Healthy', 'unknown', 'unknown', 'unknown'],
+    ['Partly verified', 'unknown', 'unknown', 'unknown'],
   );
 });
 
@@ -178,7 +178,7 @@ describe('an HA guest', () => {
       [without({ state: 'stopped' }), 'unknown HA is starting it on db1.'],
       [without({ state: 'migrate' }), 'unknown HA is migrating it from db1.'],
     ] as const)
-      assert.deepEqual([why(scene), see(scene).health.label], [answer, 'Healthy']);
+      assert.deepEqual([why(scene), see(scene).health.level], [answer, 'good']);
   });
 
   test('is drawn with its reason when an administrator has stopped it', () => {

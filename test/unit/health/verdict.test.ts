@@ -73,7 +73,7 @@ test('an error of the check-up reaches the sidebar, the strip, HA, "Survives los
 test('a warning is counted in the sidebar and makes no strip, and a note changes nothing', () => {
   const { sidebar, strip } = statementsOf(having(invented(), SLOW));
   assert.deepEqual([sidebar, strip], [{ tone: 'warn', words: '1 warning' }, '']);
-  assert.equal(having(invented(), { ...SLOW, severity: 'info' }).health.label, 'Healthy');
+  assert.equal(having(invented(), { ...SLOW, severity: 'info' }).health.label, 'Partly verified');
 });
 
 test('a dead node that the ring has yet to drop is no link that is down, and its guests are not running', () => {
@@ -105,7 +105,7 @@ test('an old health check no longer says that the QDevice is missing', () => {
   const last = inventedCheckup(cluster, [finding('no-witness', 'warning', 'The cluster has no QDevice.')]);
   assert.deepEqual(
     [false, true].map((isOld) => examined(cluster, last, isOld).health.label),
-    ['1 warning', 'Healthy'],
+    ['1 warning', 'Partly verified'],
   );
 });
 

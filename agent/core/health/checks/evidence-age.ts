@@ -3,7 +3,7 @@ import type { Facts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import type { CheckId } from '../finding.ts';
 import type { FactName } from '../observation/observation.ts';
-import type { CheckResult } from './answers.ts';
+import type { Check, CheckResult } from './answers.ts';
 
 /**
  * The facts that can change without a sign, so that they are as old as their last reading. The others are as old as the shell's last
@@ -21,7 +21,7 @@ const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
 /** Evidence of this age is current. */
 const CURRENT_MS = 60_000;
 /** The slowest of these measurements is repeated every four minutes. */
-const EXPIRED_MS = 600_000;
+export const EXPIRED_MS = 600_000;
 
 /** Gives each "yes" the time of its oldest evidence, and turns it into "unknown" once that has expired. */
 export function withEvidenceAges(results: readonly CheckResult[], facts: Facts): CheckResult[] {
@@ -44,3 +44,17 @@ export function withEvidenceAges(results: readonly CheckResult[], facts: Facts):
     return { ...result, answer: 'unknown', message };
   });
 }
+
+/** For a command that has only the report of its own node: a health check that all checks passed at `measuredMs` fills the gaps. */
+export const withPassedCheckup = (checks: readonly Check[], measuredMs: number): Check[] =>
+  checks.map(({ id, results }) => {
+    const passed = { check: id, answer: 'yes', message: 'It passed in the last health check.', measuredMs } as const;
+    const filled = results.map((result) =>
+      result.answer === 'unknown' && result.finding === undefined ? { ...passed, subjects: result.subjects } : result,
+    );
+    return {
+      id,
+      answer: filled[0]?.answer ?? 'yes',
+      results: filled.length > 0 ? filled : [{ ...passed, subjects: [] }],
+    };
+  });

@@ -47,6 +47,7 @@ export interface ClusterOperation {
   readonly offMarks?: readonly MarkedNode[];
   /** The past events of this cluster that the administrator has acknowledged. */
   readonly acknowledged?: readonly Acknowledgement[];
+  readonly isSimulated?: boolean;
 }
 
 export interface ObservedCluster<Host extends ObservedHost> extends ClusterOperation {
@@ -101,10 +102,12 @@ export function assessCluster<Host extends ObservedHost>(
   });
   const contest = findContest(partitions, nodes);
   const runningOutside = listRunningOutside({ nodes, partitions });
+  const stored = live.map(({ observation }) => valueOf(observation.agent)?.acknowledged).find(Boolean);
   const facts: Facts = {
     cluster: {
       ...clusterFacts(scene, nodes),
       ...(contest !== null && { contest }),
+      ...(observed.isSimulated === true && { isSimulated: true }),
       ...(runningOutside.length > 0 && { runningOutside }),
     },
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
@@ -118,7 +121,7 @@ export function assessCluster<Host extends ObservedHost>(
       ...(operation === null ? [] : [{ title: operation, effects: operationEffects, nodes: null }]),
       ...listReportedChanges(nodes),
     ],
-    acknowledged: observed.acknowledged ?? [],
+    acknowledged: [...(observed.acknowledged ?? []), ...(stored ?? [])],
     shownBefore,
   };
   const { allFindings, checks, findings } = runChecks(facts);

@@ -80,6 +80,8 @@ export interface ClusterFacts {
   readonly linksDown: readonly BrokenLink[];
   /** The facts come from a report or from pasted status output, and most are unknown. */
   readonly isPartial?: true;
+  /** The nodes are the simulated machines of the demo. */
+  readonly isSimulated?: true;
   /** The expected votes that belong to no listed node. Only a partial capture without corosync.conf lacks nodes. */
   readonly unnamedVotes?: number;
   /** Quorum is forced or split, so the other nodes must not simply return. */

@@ -5,7 +5,7 @@ import { listLiveNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import type { Evidence, PastEvent } from '../finding.ts';
 import { clockOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
-import { formatEventTime, isAcknowledged, RECENT_DAYS, RECENT_MS } from '../past-events.ts';
+import { formatEventTime, isAcknowledged, isSameEvent, RECENT_DAYS, RECENT_MS } from '../past-events.ts';
 import type { Fault, Occurrence } from './fault.ts';
 
 interface Fencing extends PastEvent {
@@ -23,17 +23,21 @@ const SHUTDOWN_TO_FENCING_MS = 30 * 60_000;
 /** Allows for clocks that differ. */
 const SKEW_MS = 30_000;
 
-/** The history also has nodes that were removed since, and remote nodes. */
-function listPacemakerFencings({ name, observation }: LiveNode): Fencing[] {
+/**
+ * The history can be cleaned up, and a node does not log its own fencing, so both sources count. They also have nodes that were removed
+ * since, and remote nodes.
+ */
+function listPacemakerFencings({ name, observation }: LiveNode, facts: Facts): Fencing[] {
   const { fencings = [], nodes = [] } = valueOf(observation.pacemaker) ?? {};
-  return fencings
-    .filter(({ node }) =>
-      nodes.some((known) => known.name === node && (known.nodeId !== null || known.state !== 'offline')),
-    )
+  const present = [...facts.nodes, ...nodes.filter(({ nodeId, state }) => nodeId !== null || state !== 'offline')];
+  const all = [...fencings, ...(valueOf(observation.fencingLog) ?? [])];
+  return all
+    .filter((event, index) => all.findIndex((other) => isSameEvent(other, event)) === index)
+    .filter(({ node }) => present.some((known) => known.name === node))
     .map(({ atMs, node }) => ({
       node,
       atMs,
-      evidence: { node: name, text: `Pacemaker's fencing history: ${node} was fenced at ${formatEventTime(atMs)}.` },
+      evidence: { node: name, text: `Pacemaker fenced ${node} at ${formatEventTime(atMs)}.` },
     }));
 }
 
@@ -75,10 +79,12 @@ function findFencings(facts: Facts): Occurrence | [] {
           !isAcknowledged(facts.acknowledged, 'node-fenced', event),
       ),
     );
-  // Each node has a copy of Pacemaker's history, with the times of its own clock.
-  const histories = listOpen(listPacemakerFencings).sort((a, b) => b.length - a.length);
+  // The nodes record the same fencings by their own clocks, so for each fenced node only the longest list counts.
+  const histories = listOpen((node) => listPacemakerFencings(node, facts));
+  const lists = histories.flatMap((history) => [...Map.groupBy(history, ({ node }) => node)]);
+  const longest = new Map(lists.reverse().sort(([, a], [, b]) => a.length - b.length));
   const logged = listOpen((node) => listProxmoxFencings(node, live)).flat();
-  const fencings = [...(histories[0] ?? []), ...logged].sort((a, b) => b.atMs - a.atMs);
+  const fencings = [...[...longest.values()].flat(), ...logged].sort((a, b) => b.atMs - a.atMs);
   const [last] = fencings;
   if (last === undefined) return [];
 
@@ -94,10 +100,9 @@ function findFencings(facts: Facts): Occurrence | [] {
     summary,
     nodes,
     evidence: fencings.slice(0, MAX_EVIDENCE).map(({ evidence }) => evidence),
-    // Only the app stores an acknowledgement. A command would keep failing for a week.
-    ...(facts.hasHostList ? { events: [...events.values()] } : { severity: 'info' }),
+    events: [...events.values()],
     remedy: {
-      text: `Find the cause in the logs, because it may happen again.${facts.hasHostList ? ' Then acknowledge this warning.' : ''}`,
+      text: `Find the cause in the logs, because it may happen again. Then acknowledge this warning${facts.hasHostList ? '' : ' with "pvecm doctor --acknowledge"'}.`,
       action: { kind: 'open-timeline' },
     },
   };

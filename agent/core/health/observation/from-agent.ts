@@ -26,6 +26,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly load?: MachineLoad;
   readonly guests?: NonNullable<AgentFacts['guestCounts']>;
   readonly setAside?: AgentFacts['setAside'];
+  readonly acknowledged?: AgentFacts['acknowledged'];
   readonly standby?: readonly NodeStandby[];
 }
 
@@ -52,6 +53,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),
     guestCounts: report.guests ?? null,
     ...(report.setAside !== undefined && { setAside: report.setAside }),
+    ...(report.acknowledged !== undefined && { acknowledged: report.acknowledged }),
   };
   return {
     ...blankObservation(atMs),

@@ -194,6 +194,10 @@ export interface AgentFacts {
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
   /** The merges whose discarded changes are not dismissed. Missing when that is unknown, and from older agents. */
   readonly setAside?: readonly SetAsideSummary[] | undefined;
+  /** The acknowledged events that are stored in /etc/pve. */
+  readonly acknowledged?:
+    | readonly { readonly fault: string; readonly node: string; readonly atMs: number }[]
+    | undefined;
 }
 
 /** These facts are derived from a report or pasted status output, which does not state them directly. */
@@ -285,6 +289,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly pcsd?: Fact<PcsdStates>;
   /** It is read only while Pacemaker lists a failure, so it may be older than the status. */
   readonly failureLog?: Fact<FailureLog>;
+  /** The recent fencings by Pacemaker that this node has logged. */
+  readonly fencingLog?: Fact<readonly { readonly node: string; readonly atMs: number }[]>;
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
   /** Only a shell collects these two. */
   readonly sbdDetails?: Fact<SbdDetails>;

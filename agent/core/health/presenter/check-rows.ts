@@ -1,11 +1,10 @@
 /** The six checks as the rows of their panel. Pure. */
 import { counted } from '../../counted.ts';
 import type { Check } from '../checks/answers.ts';
+import { isUnused } from '../checks/unverified.ts';
 import { CHECK_TITLES, type CheckId } from '../finding.ts';
-import type { Verdict } from '../verdict.ts';
-import { verdictTone } from './label.ts';
 import { listNames, nameGuests } from './names.ts';
-import { listProblems, type Problem } from './problems.ts';
+import type { Problem } from './problems.ts';
 import type { ShownCluster } from './shown.ts';
 
 const QUESTIONS: Readonly<Record<CheckId, string>> = {
@@ -33,8 +32,8 @@ interface CheckRow {
   readonly answers: readonly string[];
 }
 
-function rate({ answer, id, results }: Check, problems: readonly Problem[], cluster: ShownCluster) {
-  const { capabilities, facts, health } = cluster;
+function rate(check: Check, problems: readonly Problem[], { facts, health }: ShownCluster) {
+  const { answer } = check;
   const faults = problems.filter(({ tone }) => tone !== 'quiet');
   const notes = problems.length === 0 ? '' : counted(problems.length, 'note');
   if (!facts.reporter.isLive) return ['unknown', 'Unknown'] as const;
@@ -44,17 +43,13 @@ function rate({ answer, id, results }: Check, problems: readonly Problem[], clus
   if (faults.some(({ finding }) => finding.impact !== 'unknown'))
     return ['warning', counted(faults.length, 'warning')] as const;
   // Without quorum the tools cannot list the workloads, so no results do not mean that there are none.
-  const isEmpty = results.length === 0 && !(id === 'workloads' && facts.nodes.some(({ guests }) => guests));
-  if (isEmpty && faults.length === 0 && hasAllFacts(health)) return ['off', notes || 'Not used'] as const;
-  // A simulated machine has no units, SSH logins or processes to read, and "Unknown" would suggest a fault.
-  if (answer === 'unknown' && faults.length === 0 && health.isSound && capabilities?.realMachines === false)
+  if (faults.length === 0 && health.level !== 'read-only' && isUnused(check, health.checks, facts))
+    return ['off', notes || 'Not used'] as const;
+  if (answer === 'unknown' && faults.length === 0 && health.isSound && facts.isSimulated === true)
     return ['off', notes || 'Not simulated'] as const;
   if (answer === 'unknown' || faults.length > 0) return ['unknown', 'Unknown'] as const;
   return answer === 'off' ? (['off', notes || 'Off'] as const) : (['passed', notes] as const);
 }
-
-const hasAllFacts = ({ checks, level }: Verdict): boolean =>
-  level !== 'read-only' && checks.every(({ results }) => results.every(({ finding }) => finding?.impact !== 'unknown'));
 
 const ANSWER_WORDS = { yes: 'Yes', no: 'No', unknown: 'Unknown', off: 'Off' };
 
@@ -73,12 +68,14 @@ function describeTolerance({ facts, health }: ShownCluster): string | null {
   return `Quorum tolerates ${failures}.`;
 }
 
-/** The checks know only the guests that HA manages or that a node reports. */
+/** The checks know only the guests that HA manages or that a node reports. A node that is silent or out reports none. */
 function listUnseenGuests({ facts, guests = [], workloads = [] }: ShownCluster): string[] {
   const placed = new Set(workloads.map(({ id }) => id));
-  const off = facts.nodes.flatMap(({ isOff, name }) => (isOff ? name : []));
+  const seen = facts.nodes.flatMap(({ hasReported, isOff, name, state }) =>
+    isOff || (hasReported && state === 'member') ? name : [],
+  );
   return guests.flatMap(({ id, name, node, state }) =>
-    state === 'unknown' && !off.includes(node) && !placed.has(id) ? (name ?? id) : [],
+    state === 'unknown' && !seen.includes(node) && !placed.has(id) ? (name ?? id) : [],
   );
 }
 
@@ -141,15 +138,4 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
   return rows.map((row, index) =>
     row.state === 'unknown' && row.summary === rows[index - 1]?.summary ? { ...row, summary: null } : row,
   );
-}
-
-/** The label and its color. A cluster without any fault is green only if no check is unknown. */
-export function describeStatus(cluster: ShownCluster): { label: string; tone: Problem['tone'] | 'good' } {
-  const { health } = cluster;
-  const isUnverified =
-    health.level === 'good' &&
-    listCheckRows(cluster, listProblems(cluster), null).some(({ state }) => state === 'unknown');
-  return isUnverified
-    ? { label: 'Partly verified', tone: 'quiet' }
-    : { label: health.label, tone: verdictTone(health) };
 }

@@ -1,7 +1,7 @@
 /** The level of a cluster, and its label in the sidebar. Pure. */
 import { counted } from '../../counted.ts';
 import { isWorse, type Level, type Membership } from '../checks/membership.ts';
-import type { CheckId, Finding } from '../finding.ts';
+import { CHECK_TITLES, type CheckId, type Finding } from '../finding.ts';
 
 const LABELS: Readonly<Record<CheckId, string>> = {
   quorum: 'Membership problem',
@@ -23,6 +23,7 @@ interface Rated {
   /** The number of workloads that are down. */
   readonly down: number;
   readonly willReset: boolean;
+  readonly unverified: readonly CheckId[];
 }
 
 interface Status {
@@ -58,21 +59,28 @@ function rateTrouble({ answered, down, faults, membership, willReset }: Rated): 
 export function rateStatus(rated: Rated): Status {
   const trouble = rateTrouble(rated);
   if (trouble !== null) return { ...trouble, isSound: false };
-  const { answered, membership, warnings } = rated;
+  const { answered, membership, unverified, warnings } = rated;
   const lone = warnings.length === 1 ? warnings.find(({ fault }) => fault === 'node-fenced') : undefined;
   const named = answered[0] ?? lone;
   if (named !== undefined) return { level: 'notice', label: summarize(named), isSound: true, reservation: named.lead };
-  if (warnings.length === 0) return { level: 'good', label: membership.label, isSound: true };
-  const label = counted(warnings.length, 'warning');
-  return { level: 'notice', label, isSound: true, reservation: `The cluster has ${label}.` };
+  if (warnings.length > 0) {
+    const label = counted(warnings.length, 'warning');
+    return { level: 'notice', label, isSound: true, reservation: `The cluster has ${label}.` };
+  }
+  if (unverified.length === 0) return { level: 'good', label: membership.label, isSound: true };
+  // Scripts read the level "good" as "no fault was found", so a missing answer does not change it.
+  const reservation = `Not verified: ${unverified.map((id) => CHECK_TITLES[id]).join(', ')}.`;
+  return { level: 'good', label: 'Partly verified', isSound: true, reservation };
 }
 
+/** `quiet`: no fault was found, but a check has no answer. */
 export function verdictTone(verdict: {
   readonly level: Level;
   readonly reset: { readonly isUncertain?: true } | null;
   readonly risks: readonly Finding[];
-}): 'good' | 'warn' | 'bad' {
-  const { level, reset, risks } = verdict;
-  if (level === 'good') return 'good';
+  readonly unverified: readonly CheckId[];
+}): 'good' | 'quiet' | 'warn' | 'bad' {
+  const { level, reset, risks, unverified } = verdict;
+  if (level === 'good') return unverified.length === 0 ? 'good' : 'quiet';
   return reset === null && risks.length === 0 && (level === 'notice' || level === 'degraded') ? 'warn' : 'bad';
 }

@@ -10,7 +10,7 @@ export interface AssessedCluster {
   readonly health: Verdict;
   readonly workloads?: readonly Placement[];
   readonly topology?: Pick<Topology, 'nodes' | 'stopped'>;
-  readonly capabilities?: { readonly realMachines: boolean; readonly runsWorkloads: boolean };
+  readonly capabilities?: { readonly runsWorkloads: boolean };
 }
 
 /** With the guests that the page has asked for. They add names and effects, and never change a state. */

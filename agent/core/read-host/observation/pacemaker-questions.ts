@@ -6,6 +6,7 @@ import { NO_FILE, textOf, type Answer, type Question } from '../../tool-output/s
 import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
 import { FAILURE_LOG_SHELL } from './failure-log.ts';
+import { FENCING_LOG_SHELL } from './fencing-log.ts';
 
 interface Schedule {
   readonly answers: ReadonlyMap<string, Answer & { readonly atMs?: number }>;
@@ -124,6 +125,15 @@ function isFailureLogDue({ answers, last, nowMs }: Schedule): boolean {
   return nowMs - askedMs >= (askedMs <= sinceMs ? 5000 : isRetrying ? 30_000 : 600_000);
 }
 
+/** A fencing changes Pacemaker's status. The journal is then read soon, because somebody may clean up the history. */
+function isFencingLogDue({ answers, last, nowMs }: Schedule): boolean {
+  if (last === null) return true;
+  if (last.pacemaker.state !== 'known') return false;
+  const { sinceMs, value: status } = last.pacemaker;
+  const askedMs = answers.get('fencing-log')?.atMs ?? -Infinity;
+  return nowMs - askedMs >= (askedMs > sinceMs ? 900_000 : status.fencings === undefined ? 60_000 : 10_000);
+}
+
 export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
   readonly after: readonly [];
   readonly needs: 'pacemaker';
@@ -145,5 +155,13 @@ export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
     after: [],
     needs: 'pacemaker',
     isDue: isFailureLogDue,
+  },
+  {
+    name: 'fencing-log',
+    command: FENCING_LOG_SHELL,
+    seconds: 12,
+    after: [],
+    needs: 'pacemaker',
+    isDue: isFencingLogDue,
   },
 ];

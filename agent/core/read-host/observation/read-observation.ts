@@ -33,6 +33,7 @@ import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
 import { readAgentGuests } from './agent-guests.ts';
 import { readFailureLog } from './failure-log.ts';
+import { readFencingLog } from './fencing-log.ts';
 import { readGuestSupport } from '../../guests/reports/guest-support.ts';
 import { readResourceSupport } from './resource-support.ts';
 import { readPcsdStates } from './pacemaker-questions.ts';
@@ -133,6 +134,7 @@ export function readObservation(
     guestSupport: read.fact('guest-support', readGuestSupport),
     pcsd: read.fact('pcsd', readPcsdStates),
     failureLog: read.fact('failure-log', readFailureLog),
+    fencingLog: read.fact('fencing-log', readFencingLog),
     ...readOutcomes(read, previous === null),
   };
   const installation = read.fact('installation', readInstallation);

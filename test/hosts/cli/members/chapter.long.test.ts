@@ -89,7 +89,7 @@ function describeChapter(engine: EngineKind): void {
          Quorate: Yes Votequorum information ~ Expected votes: 3 Highest expected: 3 Total votes: 3 Quorum: 2
          Flags: Quorate Membership information ~ Nodeid Votes Name 0x00000001 1 ${hp1?.address}
          0x00000002 1 ${hp2?.address} (local) 0x00000003 1 ${hp3?.address}
-         Verdict ~ All nodes are online. No health check has been run yet. Run "pvecm doctor".`,
+         Verdict ~ Partly verified All nodes are online. Not verified: Node management, Reboot safety. No health check has been run yet. Run "pvecm doctor".`,
       );
       await shows(hp2, 'pvecm nodes', 'Membership information ~ Nodeid Votes Name 1 1 hp1 2 1 hp2 (local) 3 1 hp3');
     });
