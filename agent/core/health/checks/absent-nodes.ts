@@ -1,4 +1,4 @@
-/** The part of the first check that is about the nodes outside the cluster, worded from their states. Pure. */
+/** Reports the nodes that are outside the cluster, as part of the check "Quorum and links". Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
@@ -31,7 +31,7 @@ export const showVotes = ({
   { node: reporter.name, text: `The cluster has ${totalVotes} of ${expectedVotes} votes, and quorum needs ${quorum}.` },
 ];
 
-/** More reasons than these are left to the details of the nodes. */
+/** A finding lists at most this many reasons. The details of each node show the others. */
 const MAX_REASONS = 3;
 
 const isPlanned = ({ inStandby, isChanging }: NodeFacts): boolean => inStandby === true || isChanging === true;
@@ -42,7 +42,7 @@ function describeState(group: readonly NodeFacts[], { reporter }: Facts['cluster
   const state = group[0]?.status.state ?? 'unknown';
   if (state === 'unknown') return `${subject} not connected to ${reporter.name}.`;
   if (state === 'cut-off') return `${subject} cut off from the other nodes.`;
-  // Such a host still runs, and so may its guests.
+  // The host is still running, and its guests may be too, so the sentence must not call it offline.
   if (state === 'stopped') return `The cluster engine is stopped on ${listed(names)}.`;
   if (state === 'stray') return `${subject} no longer configured for this cluster.`;
   return `${subject} ${NODE_STATES[state].phrase}${group.every(isPlanned) ? ', and out of the cluster' : ''}.`;
@@ -51,7 +51,7 @@ function describeState(group: readonly NodeFacts[], { reporter }: Facts['cluster
 function describeReasons(group: readonly NodeFacts[], { nodes }: Facts): string {
   const reasons = new Set(group.flatMap(({ status }) => status.why ?? []));
   const assessed = nodes.filter(({ nodeId }) => group.some((node) => node.nodeId === nodeId));
-  // The sentence about a lost connection fits any number of nodes.
+  // The sentence about a lost connection names no node, so all nodes of the group can share it.
   const isShared = reasons.size === 1 && assessed.every(({ entry }) => entry?.lostAtMs !== undefined);
   if (group.length === 1 || isShared) return [...reasons].join(' ');
   if (reasons.size === 1 && group.every(({ hasReported, status }) => hasReported && status.state === 'cut-off'))
@@ -60,7 +60,7 @@ function describeReasons(group: readonly NodeFacts[], { nodes }: Facts): string 
   return told.length > MAX_REASONS ? '' : told.join(' ');
 }
 
-/** The cause and the advice for nodes whose engines run. */
+/** Returns the cause and the advice for nodes that are cut off while their cluster engines run. */
 function explainCut(facts: Facts, names: readonly string[]): Partial<Occurrence> {
   const ports = findCuttingPorts(facts, names);
   const diagnosis = explainSplit(facts, names);
@@ -81,7 +81,7 @@ function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence
   return { remedy: { text, ...(isAgentCluster(facts) && { command: 'pvecm explain' }) } };
 }
 
-/** `group`: nodes in the same state. */
+/** All nodes in `group` have the same state. */
 function reportAbsence(group: readonly NodeFacts[], facts: Facts): Finding {
   const nodes = namesOf(group);
   const { evidence = [], ...advice } = adviseOn(group, facts);
@@ -105,7 +105,7 @@ export const probeNodes: Probe = (facts) => {
     return nodes.some(({ nodeId, role }) => nodeId === node.nodeId && role === 'unknown') ? 'unknown' : 'failed';
   };
   const { failed = [], marked = [], member = [], planned = [], unknown = [] } = Object.groupBy(cluster.nodes, classify);
-  // Each reachable node may have a cause of its own. joinAbsences() puts those without one together.
+  // Each reachable node gets its own finding, because it may have its own cause. joinAbsences() merges those that stay unexplained.
   const groups = Map.groupBy([...failed, ...planned], (node) =>
     node.isOn === true && !isPlanned(node) ? node.nodeId : node.status.state,
   );
@@ -118,7 +118,7 @@ export const probeNodes: Probe = (facts) => {
   ];
 };
 
-/** Makes one finding of the absences that nothing explains, for each state. `causes`: the findings that are no effect of another. */
+/** Merges the unexplained absences into one finding for each node state. `causes` has the findings that are no effect of another. */
 export function joinAbsences(causes: readonly Finding[], facts: Facts): Finding[] {
   const listNodes = (some: readonly Finding[]): NodeFacts[] =>
     facts.cluster.nodes.filter(({ name }) => some.some(({ nodes }) => nodes.includes(name)));

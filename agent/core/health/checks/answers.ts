@@ -2,7 +2,7 @@
 import type { Facts } from '../cluster/facts.ts';
 import { CHECK_IDS, type CheckId, type Finding } from '../finding.ts';
 
-/** The worst first. `off`: an administrator has switched it off, or it does not apply. */
+/** The answers are ordered from worst to best. `off` means that an administrator has switched something off, or that the check does not apply. */
 const ANSWERS = ['no', 'unknown', 'yes', 'off'] as const;
 export type Answer = (typeof ANSWERS)[number];
 
@@ -15,7 +15,7 @@ export interface CheckResult {
   readonly message?: string;
   /** The time of the oldest evidence for a "yes", by the observer's clock. Missing while that is current (evidence-age.ts). */
   readonly measuredMs?: number;
-  /** Every "no" has one. */
+  /** Every result with the answer "no" has a finding. */
   readonly finding?: Finding;
   /** The first sentence of the finding that explains this one. */
   readonly cause?: string;
@@ -28,10 +28,10 @@ export interface Check {
   readonly results: readonly CheckResult[];
 }
 
-/** Answers "no" with the finding of a symptom, in the words of the tool. The catalogue may then find its cause. */
+/** A probe answers "no" by returning the finding of a symptom, in the words of the tool. The catalogue may then find its cause. */
 export type Probe = (facts: Facts) => readonly (CheckResult | Finding)[];
 
-/** No result without subjects, so that callers need not test for that. */
+/** Returns no result if there are no subjects, so callers need not test for that. */
 export const answerFor = (
   check: CheckId,
   answer: Exclude<Answer, 'no'>,
@@ -47,7 +47,7 @@ function listResults(found: Finding, cause?: Finding): CheckResult[] {
   return [{ check, answer, subjects, message, finding: found, ...(cause && { cause: cause.lead }) }, ...below];
 }
 
-/** Adds the findings that the results do not have yet. Nothing counts as passed where a finding says otherwise. */
+/** Groups the results by check, and adds a result for each new finding. A subject that a finding names no longer counts as passed. */
 export function buildChecks(known: readonly CheckResult[], findings: readonly Finding[]): Check[] {
   const isKnown = ({ finding, message }: CheckResult): boolean =>
     known.some((result) => result.finding?.id === finding?.id && result.message === message);
@@ -67,7 +67,7 @@ export function buildChecks(known: readonly CheckResult[], findings: readonly Fi
   });
 }
 
-/** The findings of the results that have this answer. */
+/** Returns the findings of the results that have one of these answers. */
 export const listFindings = (checks: readonly Check[], ...answers: readonly Answer[]): Finding[] =>
   checks.flatMap(({ results }) =>
     results.flatMap(({ answer, finding }) => (answers.includes(answer) && finding) || []),

@@ -29,7 +29,7 @@ import { explainStoreFaults } from '../node/store-fault.ts';
 /** Pacemaker needs this long after its start, and pmxcfs after a change of the membership or of corosync.conf. */
 const SETTLE_MS = 20_000;
 
-/** The view of pmxcfs against that of Corosync on the same node. */
+/** Compares the membership of pmxcfs with that of Corosync on the same node. Returns a sentence if they disagree. */
 function compareView({ observation: host }: LiveNode): string | null {
   const { atMs, engine, pmxcfsView } = host;
   const { cluster = null } = valueOf(pmxcfsView) ?? {};
@@ -40,14 +40,17 @@ function compareView({ observation: host }: LiveNode): string | null {
   return isAlone ? '/etc/pve/.members lists no node as online, although Corosync has quorum.' : null;
 }
 
-/** Each LRM writes a timestamp every few seconds, so those of the other nodes show the age of a copy, without any clock. */
+/**
+ * Each LRM writes a timestamp every few seconds. Comparing them between two nodes shows an outdated copy of /etc/pve, even if the clocks
+ * differ.
+ */
 function compareCopy(node: LiveNode, peers: readonly LiveNode[]): string | null {
   const own = haOf(node)?.lrms ?? {};
   for (const peer of peers) {
     const newer = haOf(peer)?.lrms[peer.name]?.timestamp;
     const older = own[peer.name]?.timestamp;
     const laterS = Math.max(0, peer.observation.proxmoxHa.atMs - node.observation.proxmoxHa.atMs) / 1000;
-    // A node that has just returned jumps ahead, so both must have been members at both readings.
+    // The copy of a node that has just returned catches up at once, so both nodes must have been members at both readings.
     const areSteady = [node, peer].every(({ observation }) => isSteady(observation, SILENT_S + laterS));
     if (newer && older && areSteady && newer - older - laterS > SILENT_S && hasSilentLrm(node.observation))
       return `Its copy of nodes/${peer.name}/lrm_status is ${newer - older} s older than that on ${peer.name}.`;
@@ -107,7 +110,7 @@ const checkWatchdogs = (facts: Facts): Finding[] =>
     });
   });
 
-/** Root's keys are in /etc/pve, so the app is often locked out of such a node. An LRM with active guests has the watchdog open. */
+/** The app often cannot log in to a node without /etc/pve, which holds root's keys. If that node has active HA guests, its watchdog is armed. */
 function checkUnseenWatchdogs(facts: Facts): Finding[] {
   const peers = listProxmoxNodes(facts).filter(({ observation }) => isQuorateHost(observation));
   const source = peers.find((peer) => haOf(peer)?.manager?.disarm === null);
@@ -151,7 +154,7 @@ const checkCib = (facts: Facts): Finding[] =>
 const isReplicating = ({ givenUp }: Observation, { nodeId }: AssessedNode): boolean =>
   valueOf(givenUp)?.includes(nodeId) === false;
 
-/** False when nothing tells. A node on which it does not work has a finding. */
+/** Returns true only if there is evidence that the shared configuration works on the node. A known failure has its own finding. */
 function isServed(node: AssessedNode, facts: Facts): boolean {
   const { cluster, partitions } = facts;
   const host = node.host?.isLive === true ? node.host.observation : null;
@@ -165,7 +168,7 @@ function isServed(node: AssessedNode, facts: Facts): boolean {
   if (host?.agent.state === 'known') return true;
   const peers = (partitions[0]?.reporters ?? []).map(({ observation }) => observation);
   if (peers.some(({ agent }) => valueOf(agent)?.fileSystem?.stores)) return true;
-  // Corosync vouches for the replication, and the node's own LRM for its writes.
+  // The process group in Corosync shows that the node replicates, and the reports of its LRM show that it can write.
   if (host !== null)
     return (
       host.sharedConf.state === 'known' &&

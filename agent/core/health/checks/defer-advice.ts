@@ -8,7 +8,10 @@ import { entryOf } from '../faults/catalogue.ts';
 import { toReturnRemedy } from '../faults/return-advice.ts';
 import type { Finding } from '../finding.ts';
 
-/** A fault of the other nodes counts unless its entry says otherwise, so that a new entry is safe by default. */
+/**
+ * Returns true if the advice could bring back a node of the other side. An entry counts as unsafe unless it says otherwise, which
+ * protects new entries.
+ */
 function mayBringNodesBack(found: Finding, { others }: Contest): boolean {
   const { check, fix, impact, nodes, remedy } = found;
   if (entryOf(found).isSafeInContest === true || (remedy === null && fix !== 'repair')) return false;
@@ -18,7 +21,7 @@ function mayBringNodesBack(found: Finding, { others }: Contest): boolean {
   return check === 'quorum' || fix === 'repair' || fix === 'diagnosis' || nodes.some((name) => others.includes(name));
 }
 
-/** Builds the remedy from nothing: each field of the old one, `byHand` above all, was written for a node that may return. */
+/** Replaces the whole remedy. Every field of the old one, especially `byHand`, assumes that the node may safely return. */
 function defer(found: Finding, contest: Contest): Finding {
   const { fix, isFromNode, lead, remedy } = found;
   const safe = toReturnRemedy(contest);

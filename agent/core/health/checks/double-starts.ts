@@ -9,7 +9,7 @@ import { RUNNING_TWICE } from './ha-faults.ts';
 import { stopSecondCopies } from './pacemaker-fixes.ts';
 import { answerFor, type Probe } from './answers.ts';
 
-/** One finding names them all, so that the headline hides none. */
+/** Reports all double starts in one finding, so that the headline names each of them. */
 const reportDoubleStarts: Probe = (facts) =>
   [...Map.groupBy(findDoubleStarts(facts), ({ isPromotion }) => isPromotion)].map(([isPromotion, all]) => {
     const describe = (some: typeof all): string => {

@@ -18,9 +18,9 @@ const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
   reboot: ['clock', 'hostNames'],
 };
 
-/** Evidence of this age is current. */
+/** Evidence that is younger than this counts as current. */
 const CURRENT_MS = 60_000;
-/** The slowest of these measurements is repeated every four minutes. */
+/** Evidence expires at this age. The slowest measurement is repeated every four minutes. */
 export const EXPIRED_MS = 600_000;
 
 /** Gives each "yes" the time of its oldest evidence, and turns it into "unknown" once that has expired. */
@@ -45,7 +45,10 @@ export function withEvidenceAges(results: readonly CheckResult[], facts: Facts):
   });
 }
 
-/** For a command that has only the report of its own node: a health check that all checks passed at `measuredMs` fills the gaps. */
+/**
+ * Replaces unknown answers by those of a health check that passed at `measuredMs`. A command needs this, because it has only its own
+ * node's report.
+ */
 export const withPassedCheckup = (checks: readonly Check[], measuredMs: number): Check[] =>
   checks.map(({ id, results }) => {
     const passed = { check: id, answer: 'yes', message: 'It passed in the last health check.', measuredMs } as const;

@@ -43,7 +43,7 @@ const LOGIN_FAILED: Fault = {
 
 export const MANAGEMENT_FAULTS = [WRONG_ADDRESS, LOGIN_FAILED];
 
-/** `isUnconfirmed`: it has failed once, and will soon be tested again. */
+/** `isUnconfirmed` means that the login has failed once, and will soon be tested again. */
 type Login = PeerLogin & { readonly from: string; readonly isUnconfirmed: boolean };
 
 /** A failure counts only if it is newer than the last change of the members. */
@@ -83,7 +83,7 @@ export const isForeignAddress = (facts: Facts, { name, observation }: LiveNode, 
       hasLoggedInSince(facts, login.from, observation),
   );
 
-/** A login from before the last change of the node's addresses proves nothing about them. */
+/** A login that was tested before the node's addresses last changed proves nothing about the new ones. */
 function hasLoggedInSince(facts: Facts, from: string, { addresses, system }: Observation): boolean {
   if (addresses.state !== 'known' || system.state !== 'known' || addresses.sinceMs <= system.sinceMs) return true;
   const atMs = listLiveNodes(facts).find(({ name }) => name === from)?.observation.peerLogins?.atMs ?? 0;
@@ -106,7 +106,7 @@ const checkAddresses = (facts: Facts): Finding[] =>
     });
   });
 
-/** A node that no other accepts, while those accept a third, has the fault itself. */
+/** If all logins from one node fail while its targets accept other nodes, the fault is on that node. Otherwise it is on the target. */
 function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
   const failures = logins.filter(({ error }) => error !== null);
   const isAtSource = ({ from }: Login): boolean => {

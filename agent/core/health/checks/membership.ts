@@ -1,4 +1,4 @@
-/** Sums up the first check: the state of the nodes and their votes in words, and how many more nodes may fail. Pure. */
+/** Describes the state of the nodes and their votes, and counts how many more nodes may fail. Pure. */
 import { BUNDLED } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
@@ -30,11 +30,11 @@ export interface Membership {
   readonly outlook?: string;
   /** How many more members may fail, one after the other in the worst order, until the quorum is lost. */
   readonly survives: number;
-  /** The fault without its consequences, as a clause; missing when only the votes tell of it. */
+  /** The fault as a clause, without its consequences. It is missing if only the votes show the fault. */
   readonly fault?: string;
 }
 
-/** Their words would suggest that the host is off, or have no plural. */
+/** The label calls these nodes "out". The phrase of their state would suggest that the host is off, or has no plural. */
 const isHostUp = ({ status: { state } }: NodeFacts): boolean => state === 'stopped' || state === 'stray';
 
 export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
@@ -63,7 +63,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   if (why !== null) {
     const halt = hasFiles ? 'Read-only' : 'Services that need quorum are paused';
     const headline = `${halt}${why}.`;
-    // The findings say that the engine is down or counts no votes.
+    // A finding already says that the engine is down or counts no votes, so the outlook omits that reason.
     const isExplained =
       reporter.engine === 'down' || (reporter.engine === 'operational' && cluster.quorum.quorum === 0);
     const outlook = isExplained ? `${hasFiles ? 'The cluster is read-only' : halt}.` : headline;
@@ -87,7 +87,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
       headline: `Degraded. ${cut.words}.`,
     };
   }
-  // The change starts the services of its nodes itself.
+  // A running change starts the services on its nodes itself, so their store faults are expected.
   const stores = listStoreFaults(nodes.filter(({ isChanging }) => isChanging !== true));
   const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
   const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
@@ -129,7 +129,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   };
 }
 
-/** Continues the sentence "One failure". */
+/** Returns the end of a sentence that begins with "One failure". */
 function describeLostQuorum(cluster: ReportedFacts): string {
   const halt = cluster.hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
   const outcomes = listCriticalNodes(cluster).map(({ after }) => after);
@@ -144,7 +144,7 @@ function describeLostQuorum(cluster: ReportedFacts): string {
     : halt;
 }
 
-/** `lost`: members that count as failed already. */
+/** Counts the node failures that the quorum tolerates. The members in `lost` count as failed already. */
 function survivable(cluster: ReportedFacts, lost: readonly NodeFacts[]): number {
   const nodeIds = cluster.nodes.flatMap((node) => (node.state === 'absent' || lost.includes(node) ? [] : node.nodeId));
   const votes = lost.reduce((sum, node) => sum - node.votes, cluster.quorum.totalVotes);
@@ -169,7 +169,7 @@ function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lo
   return { words: `No link works between ${common.length === 2 ? names : `${pairs.length} pairs of nodes`}`, lost };
 }
 
-/** The most important fault of a ring in which no node has failed; null when it has none. */
+/** Describes the most important fault of a cluster in which no node has failed. Returns null if there is none. */
 function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesMessages: boolean): string | null {
   const { detours, linksDown, nodes, witnessAway } = cluster;
   const changing = nodes.filter((node) => node.isChanging && (absent.includes(node) || node.fault === 'files')).length;
@@ -191,11 +191,11 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   return `There is a host name, address or disk problem on ${counted(faulty('machine'), 'node')}`;
 }
 
-/** Continues the sentence "Read-only"; null while the cluster takes writes. */
+/** Returns the end of a sentence that begins with "Read-only", or null while the cluster accepts writes. */
 function whyHalted(cluster: ReportedFacts): string | null {
   const { deciding, nodes, quorum, reporter, writeFault } = cluster;
   const { engine, name, readOnly } = reporter;
-  // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
+  // A node cannot see that an absent node is still running, and advises to lower the expected votes. Both partitions would then accept writes.
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'absent' && isOn === true);
   if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;

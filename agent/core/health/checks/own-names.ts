@@ -57,7 +57,7 @@ function listMoveSteps(facts: Facts, name: string, wrong: readonly string[]): Fi
   });
 }
 
-/** `inUse`: the wrong names that a service may have read at its start. */
+/** `inUse` has the wrong host names that a running service may have read at its start. */
 function restoreName(facts: Facts, node: LiveNode, required: string, inUse: readonly string[]): Remedy {
   const text =
     'A new host name alone does not rename a node, so set the name back. If cloud-init sets the name, it needs "preserve_hostname: true".';
@@ -108,7 +108,7 @@ function correctHosts(facts: Facts, node: LiveNode): Remedy {
   return steps === null ? { text: CORRECT_HOSTS } : { text: "The name must resolve to the node's own address.", steps };
 }
 
-/** Debian's installer writes the host name beside 127.0.1.1. A stopped pmxcfs is left to the repair, which compares its database first. */
+/** Debian's installer maps the host name to 127.0.1.1. Only Repair starts a stopped pmxcfs, because it compares the database first. */
 function checkResolution(facts: Facts, node: LiveNode, hostname: string): Finding[] {
   const resolver = resolverOf(node);
   const problem = findProblem(resolver, hostname, 'any');

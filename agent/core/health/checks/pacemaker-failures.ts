@@ -1,4 +1,4 @@
-/** The failures that Pacemaker has worked around or leaves alone. No resource waits for them, but "pcs status" lists them. Pure. */
+/** Reports the failures that Pacemaker has recovered from or ignores. They block no resource, but "pcs status" lists them. Pure. */
 import { counted } from '../../counted.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
@@ -20,7 +20,7 @@ import {
 } from './pacemaker-words.ts';
 import type { FaultId } from '../finding-ids.ts';
 
-/** From this count on, restarts are no longer single events. */
+/** A resource that has failed this many times counts as failing repeatedly. */
 const REPEATED = 3;
 
 export function findExcludedNodes(cluster: PacemakerCluster): Finding[] {
@@ -72,7 +72,7 @@ export const findFailedUnmanaged = (cluster: PacemakerCluster): Finding[] =>
     });
   });
 
-/** A resource without any monitor operation is the administrator's design, and a disabled one is mostly forgotten. */
+/** Reports disabled monitor operations, which are usually forgotten. A resource that has none at all was configured that way on purpose. */
 export function findDisabledMonitors(cluster: PacemakerCluster): Finding[] {
   const ids = (cluster.cib?.options.disabledMonitors ?? []).map(({ resource }) => resource);
   const blind = referredToBy(cluster.workloads, ids).filter(({ isManaged, isWanted }) => isManaged && isWanted);
@@ -95,7 +95,7 @@ export function findDisabledMonitors(cluster: PacemakerCluster): Finding[] {
 
 const ABOUT_FAILURES: readonly FaultId[] = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
 
-/** `found`: the other findings. They already say what has failed where a resource is down, or cannot fail over. */
+/** `found` has the other findings. If they report a resource as down or unable to fail over, they already name its failure. */
 export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly Finding[]): Finding[] {
   const { excluded = {}, exhausted, failCounts } = cluster.status;
   const probes = cluster.forecast?.failedProbes;

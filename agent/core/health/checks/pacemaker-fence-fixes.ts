@@ -26,7 +26,7 @@ function confirmOff(cluster: PacemakerCluster, node: string): FixStep {
 
 const CORRUPTS = 'Confirming a node that still runs can corrupt shared data.';
 
-/** `signs`: sentences that say how the nodes are known to run. */
+/** Replaces the confirmation by a warning. Each sentence in `signs` says how a node is known to be running. */
 export function refuseConfirmation({ steps = [], text }: Remedy, signs: readonly string[]): Remedy {
   const commands = listed(steps.map(({ command }) => `"${command}"`));
   return {
@@ -36,7 +36,7 @@ export function refuseConfirmation({ steps = [], text }: Remedy, signs: readonly
   };
 }
 
-/** `first`: the sentence before the advice to confirm, without its end. Repair also looks for signs of life: repair/signs-of-life.ts. */
+/** Advises to power off the nodes and confirm that. `first` begins that sentence. Repair also looks for signs of life: repair/signs-of-life.ts. */
 export function confirmFencing(cluster: PacemakerCluster, nodes: readonly string[], first: string): Remedy {
   const names = listed(nodes);
   const signs = nodes.flatMap((node) => cluster.findSignOfLife(node) ?? []);
@@ -59,7 +59,7 @@ export function confirmFencing(cluster: PacemakerCluster, nodes: readonly string
 interface HostList {
   readonly device: string;
   readonly parameter: 'pcmk_host_list' | 'pcmk_host_map';
-  /** `n1`, or `n1:2` with its plug. */
+  /** Each entry is a node name such as `n1`, or a name with its plug such as `n1:2`. */
   readonly entries: string[];
 }
 
@@ -100,7 +100,7 @@ function listNode(cluster: PacemakerCluster, lists: readonly HostList[], node: s
   return shared;
 }
 
-/** The devices that list one of the nodes, and that an administrator has disabled or banned. */
+/** Returns the steps that enable the disabled or banned devices which list one of these nodes. */
 function enableDevices(cluster: PacemakerCluster, ids: readonly string[], nodes: readonly string[]): FixStep[] {
   const { bans = [], isOptIn, resources } = cluster.status;
   const { constraints, options } = cluster.cib ?? {};
@@ -128,11 +128,11 @@ function enableDevices(cluster: PacemakerCluster, ids: readonly string[], nodes:
 
 export interface Uncovered {
   readonly name: string;
-  /** The devices that list it, and that the fencer does not use. */
+  /** The devices that list the node, but that the fencer does not use. */
   readonly unusable: readonly string[];
 }
 
-/** Null unless the steps cover all these nodes. */
+/** Returns null unless the steps give each of these nodes a fence device. */
 export function coverNodes(cluster: PacemakerCluster, nodes: readonly Uncovered[]): Remedy | null {
   const lists = readHostLists(cluster);
   const unlisted = nodes.filter(({ unusable }) => unusable.length === 0);

@@ -27,7 +27,7 @@ import {
 
 export type Coverage =
   | { readonly kind: 'unknown' | 'disabled' }
-  /** `unsure`: the devices without a host list. Only they themselves know their nodes, and watching does not log in to them. */
+  /** `unsure` has the devices without a host list. Only a login to such a device shows which nodes it fences, and the app does not log in. */
   | { readonly kind: 'covered'; readonly devices: readonly string[]; readonly unsure: readonly string[] }
   /** `unusable`: the devices that list the node, and that the fencer does not use. `lacksSbd`: the cluster relies on a watchdog. */
   | {
@@ -48,7 +48,7 @@ type Gap = Extract<Coverage, { kind: 'missing' }>;
 const describeBroken = (ids: readonly string[]): string =>
   `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
 
-/** The configuration is at fault, and not the present state of the devices or nodes. */
+/** Returns true if the configuration causes the gap, and false if the present state of a device or node does. */
 export const isUnconfigured = ({ gap }: Gap): boolean => gap === 'device' || gap === 'level';
 
 export function describeGap(coverage: Gap, node: string): string {
@@ -66,7 +66,7 @@ export function describeGap(coverage: Gap, node: string): string {
     : `No fence device lists ${node}${lacksSbd ? ', and sbd is not running there' : ''}.`;
 }
 
-/** The fencer uses a device that has failed, but not one that is disabled, or banned from its node. */
+/** Returns the peers that may use the device. The fencer still uses a failed device, but not one that is disabled or banned from its node. */
 function listAllowed({ cib, status }: Fencing, id: string, peers: readonly string[]): readonly string[] {
   const { isWanted = true, parents = [] } = withId(status.resources, [id])[0] ?? {};
   const ids = [id, ...parents];
@@ -89,7 +89,7 @@ function hasFailedFor({ status }: Fencing, id: string, executors: readonly strin
   return executors.length > 0 && executors.every((name) => failedOn.includes(name) && !worksOn.includes(name));
 }
 
-/** The nodes that no device has fenced since an attempt failed. On our agent, a confirmation by hand ends that. */
+/** Returns the nodes that no device has fenced since an attempt failed. On our agent, a manual confirmation also clears the failure. */
 const listFailedTargets = ({ isOurs, status }: Fencing): string[] => [
   ...(status.unfenced ?? []),
   ...(isOurs ? [] : (status.confirmedByHand ?? [])),
@@ -172,7 +172,7 @@ function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Re
   return uncovered.length === nodes.length ? coverNodes(cluster, uncovered) : null;
 }
 
-/** A node that still runs cannot be confirmed, but Pacemaker fences it as soon as a device lists it. */
+/** Nobody may confirm a running node as off, but Pacemaker fences it as soon as a device lists it. */
 function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFailed: boolean): Remedy {
   if (nodes.some((node) => cluster.status.containers?.[node] !== undefined))
     return { text: 'Wait until Pacemaker has restarted the VM or container.', command: SHOW_STATUS };
@@ -181,7 +181,10 @@ function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFail
   return remedy.steps === undefined ? (coverByDevices(cluster, nodes) ?? remedy) : remedy;
 }
 
-/** The fencer gives an exit reason only where no agent has run to its end, so the journal would then have an older failure. */
+/**
+ * Prefers the fencer's exit reason to the journal. The fencer gives one only if no agent has finished, so the journal then shows an
+ * older failure.
+ */
 function citeFencing(cluster: PacemakerCluster, nodes: readonly string[]): Pick<Finding, 'quote'> {
   const { fencingErrors, dc } = cluster.status;
   const [said] = nodes.flatMap((node) => {
@@ -193,7 +196,7 @@ function citeFencing(cluster: PacemakerCluster, nodes: readonly string[]): Pick<
   return said === undefined ? {} : { quote: said };
 }
 
-/** `waiting`: the resources that are down until `awaited` are fenced. */
+/** `waiting` has the resources that stay down until the nodes in `awaited` are fenced. */
 export function reportUnclean(
   cluster: PacemakerCluster,
   waiting: readonly Workload[],
@@ -298,7 +301,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   ];
 }
 
-/** Constraints allow a fence device only on nodes that are offline now. */
+/** Reports the fence devices that constraints allow only on nodes that are offline now. */
 function findUnreached(cluster: PacemakerCluster): Finding[] {
   const unreached = cluster.status.nodes.flatMap(({ name, state }) => {
     const coverage = findCoverage(cluster, name);
@@ -322,7 +325,7 @@ function findUnreached(cluster: PacemakerCluster): Finding[] {
 }
 
 function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
-  // A device may also work only on the node that it is to fence.
+  // A running device also counts as broken if it works only on the node that it must fence.
   const needed = listFenceTargets(cluster).flatMap((name) => {
     const coverage = findCoverage(cluster, name);
     return coverage.kind === 'missing' && coverage.gap === 'failed' ? coverage.devices : [];

@@ -10,7 +10,7 @@ import { OPT_IN, type Obstacle } from '../pacemaker/why-stopped.ts';
 import { referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import { distinct, listSome, pointToLog, SHOW_SCORES, SHOW_STATUS } from './pacemaker-words.ts';
 
-/** A step that any node of the cluster can run. */
+/** Builds a step that any node of the cluster can run. */
 export const clusterStep = (cluster: PacemakerCluster, title: string, pcs: string, plain: string): FixStep => ({
   node: cluster.runner,
   title,
@@ -62,7 +62,7 @@ export function removeMeta(cluster: PacemakerCluster, owner: string, name: strin
   return clusterStep(cluster, `Remove the meta attribute ${name} from ${owner}`, pcs, plain);
 }
 
-/** Pacemaker takes the nearest value, so only the element that has the attribute can end it. */
+/** The nearest value of an attribute applies, so the step must remove it from the element that sets it. */
 function removeSwitch(cluster: PacemakerCluster, { name, owner, scope }: Switch): FixStep {
   const id = quote(owner);
   if (scope === 'defaults') {
@@ -160,7 +160,7 @@ export const deleteConstraint = (cluster: PacemakerCluster, id: string, tag = 'r
     `cibadmin --delete --xml-text ${quote(`<${tag} id="${id}"/>`)}`,
   );
 
-/** Returns all obstacles of the nodes that have only such ones. Removing some of the obstacles of a node would change nothing. */
+/** Returns the obstacles of each node on which all of them are removable. Removing only some obstacles of a node would change nothing. */
 const selectNodes = (obstacles: readonly Obstacle[], isRemovable: (obstacle: Obstacle) => boolean): Obstacle[][] =>
   obstacles.map((first) => [first, ...(first.others ?? [])]).filter((all) => all.every(isRemovable));
 
@@ -197,7 +197,7 @@ function adviseOn(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): st
   return known.join(' ') || 'Change the constraints so that they allow a node.';
 }
 
-/** Only the administrator knows which nodes can run the resource, unless the cluster has no such constraint at all. */
+/** Only the administrator knows which nodes can run the resource. If no constraint allows any node, the fix turns symmetric-cluster on again. */
 function optIn(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): Remedy {
   if (cluster.cib?.constraints?.allowed.length === 0)
     return {
@@ -313,7 +313,7 @@ export function reconnect(cluster: PacemakerCluster, { bundle, cibId }: Workload
   };
 }
 
-/** Pacemaker ends a double start by itself, unless the resource is blocked or unmanaged. It then needs to be told what is left. */
+/** Pacemaker ends a double start by itself, unless the resource is blocked or unmanaged. The fix then has to tell it which copy is left. */
 export function stopSecondCopies(facts: Facts, starts: readonly { readonly id: string }[]): Remedy | null {
   const cluster = facts.partitions.length === 1 ? findPacemaker(facts) : null;
   if (cluster === null) return null;

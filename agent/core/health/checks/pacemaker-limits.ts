@@ -1,4 +1,4 @@
-/** The settings that keep a resource from running although no constraint bans it, and their fixes. Pure. */
+/** Finds the settings that keep a resource from running although no constraint bans it, and their fixes. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
 import { quote } from '../../shell-word.ts';
@@ -12,7 +12,7 @@ import { findCoverage } from './pacemaker-fencing.ts';
 import { clusterStep, deleteConstraint, removeMeta } from './pacemaker-fixes.ts';
 import { idsOf, listSome, listUnprotected, SHOW_SCORES, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 
-/** `cause` is a clause without a full stop. */
+/** The returned `cause` is a clause without a full stop. */
 export function findLimitingSetting(
   cluster: PacemakerCluster,
   { cibId, id, ids, lockedTo }: Workload,
@@ -63,7 +63,7 @@ export function findLimitingSetting(
   };
 }
 
-/** The scheduler plans these starts, but no action of the loop can ever be the first. */
+/** Finds loops of order constraints. The scheduler plans these starts, but each action waits for another one in the loop. */
 export function findOrderLoops(cluster: PacemakerCluster): Finding[] {
   const loop = findOrderLoop(
     cluster.workloads.filter(({ isWanted }) => isWanted),

@@ -14,7 +14,7 @@ export interface SwitchedOff extends Diagnosis {
 
 export const DISABLED = 'Stopped by an administrator.';
 
-/** The words that follow "is". */
+/** Returns the words that follow "which is" in a sentence about the root cause. */
 function describeRoot({ lacksPromotion, reason }: Diagnosis): string {
   if (reason.kind === 'ticket') return `waiting for the ticket ${reason.ticket}, which this site does not have`;
   if (reason.kind === 'schedule')
@@ -23,14 +23,17 @@ function describeRoot({ lacksPromotion, reason }: Diagnosis): string {
   return lacksPromotion ? 'kept unpromoted by its target-role' : 'disabled';
 }
 
-/** It has no subject, because it stands for one resource or for many. */
+/** The sentence has no subject, so that it fits one resource or many. */
 export function describeOff(off: SwitchedOff): string {
   const { reason, root, workload } = off;
   if (root !== workload) return `Depends on ${root.id}, which is ${describeRoot(off)}.`;
   return reason.kind === 'disabled' ? DISABLED : `${capitalize(describeRoot(off))}.`;
 }
 
-/** A ticket or a rule on the time is meant to stop a whole service, so only an administrator's switch has such side effects. */
+/**
+ * Reports the resources that stop because an administrator switched off another. Tickets and time rules are omitted: they stop a whole
+ * service on purpose.
+ */
 export function reportDependents(all: readonly SwitchedOff[]): Finding[] {
   const dependents = all.filter(
     ({ reason: { kind }, root, workload }) =>

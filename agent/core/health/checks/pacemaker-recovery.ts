@@ -28,7 +28,7 @@ import {
 interface Casualty extends Diagnosis {
   readonly workload: Workload;
   readonly node: string;
-  /** The scheduler's own reasons. */
+  /** The reasons that the scheduler itself gives. */
   readonly said: readonly string[];
 }
 
@@ -124,7 +124,7 @@ function describeRecovery(workload: Workload, node: string, prediction: Resource
     : `If ${node} failed, it would start on ${listSome(prediction.to)}.`;
 }
 
-/** Null where a finding says why it would not be recovered. */
+/** Returns null if a finding already says why the resource would not be recovered. */
 function answerRecovery(workload: Workload, node: string, prediction: ResourcePrediction | undefined) {
   const { blocker, reason } = prediction ?? {};
   if (blocker === undefined)
@@ -166,7 +166,7 @@ export function checkRecovery(cluster: PacemakerCluster, facts: ClusterFacts): (
         stranded.push({ id: workload.id, node: name, lack: blocker.lack });
       if (blocker?.kind !== 'scheduler') continue;
       const casualty = { ...blocker.diagnosis, workload, node: name, said: blocker.said };
-      // An old forecast stands only while its cause is still there, so that a finding neither flickers nor outlives its fix.
+      // An outdated forecast counts only while its cause remains. So a finding does not flicker, and it ends with its fix.
       if (isCurrent || isExplained(casualty) || cluster.wasReported(workload.id, 'no-failover'))
         casualties.push(casualty);
     }

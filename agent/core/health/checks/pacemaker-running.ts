@@ -61,7 +61,7 @@ export const describeScene = ({ cib, forecast, status, workloads }: PacemakerClu
 
 const isChanging = ({ state }: Workload): boolean => state === 'starting' || state === 'stopping' || state === 'moving';
 
-/** Says where Pacemaker is about to start or promote it. An unclean node holds that up, and may do so for ever. */
+/** Says where Pacemaker is about to start or promote the resource. An unclean node delays that, possibly for ever. */
 function describeStart({ forecast, status }: PacemakerCluster, workload: Workload): string | null {
   if (forecast?.isCurrent !== true || status.nodes.some(({ state }) => state === 'unclean')) return null;
   const outcome = applyTransition(workload, forecast.next);
@@ -73,7 +73,7 @@ function describeStart({ forecast, status }: PacemakerCluster, workload: Workloa
 
 const describeDown = (ids: readonly string[]): string => `${listSome(ids)} ${isOrAre(ids)} not running`;
 
-/** `clause` follows the state of the resources in the lead. Null where no cause is known. `cause` is that clause unless it is given. */
+/** The lead states the outage and then `clause`, which is null if the cause is unknown. `cause` defaults to that clause. */
 type Explanation = Omit<Occurrence, 'message'> & { readonly fault: Fault; readonly clause: string | null };
 
 function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation {
@@ -106,7 +106,7 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
   };
 }
 
-/** No entry fits, so the finding quotes Pacemaker. */
+/** Explains an outage that fits no entry of the catalogue, by quoting Pacemaker. */
 function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagnosis, known: string): Explanation {
   const { forecast, nameOf, status } = cluster;
   const failures = listFailures(cluster, root.ids);
@@ -187,7 +187,7 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
 
 interface Outage extends Diagnosis {
   readonly workload: Workload;
-  /** It waits for a remote node, although nothing keeps it off the other nodes. */
+  /** The resource waits for a remote node, although it could run on another node. */
   readonly hasOtherNodes?: true;
 }
 
@@ -195,7 +195,7 @@ function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Ou
   const { clause, fault, ...details } = explain(cluster, first);
   const { lacksPromotion, root } = first;
   const subjects = distinct(all.map(({ workload }) => workload.id));
-  // Without a node, none of them waits for another.
+  // If no node is available, all resources are down for that reason, and none counts as a dependent of another.
   const dependents = lacksNodes(first) ? [] : subjects.filter((id) => id !== root.id);
   const summary =
     root.state === 'blocked'
@@ -326,7 +326,7 @@ function findDelayedStarts(cluster: PacemakerCluster, starting: readonly Workloa
   ];
 }
 
-/** Gives the resources with the same answer one result, because the page gets all results each second. */
+/** Merges the results that have the same answer. This keeps the data small, because the page receives all results every second. */
 export function mergeResults(results: readonly CheckResult[]): CheckResult[] {
   return [...Map.groupBy(results, ({ answer, message }) => `${answer} ${message}`).values()].flatMap((same) =>
     same.slice(0, 1).map((first) => ({ ...first, subjects: same.flatMap(({ subjects }) => subjects) })),
@@ -389,7 +389,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       : diagnose(workload);
     const { reason, root } = diagnosis;
     if (root.state !== 'blocked' && isSwitchedOff(reason)) {
-      // Our agent takes a guest from Pacemaker for a backup or a migration, and nobody has stopped that one.
+      // Our agent makes a guest unmanaged during a backup or a migration. That guest must not count as stopped by an administrator.
       const isHeld = cluster.isOurs && root === workload && !workload.isManaged && !status.isPaused;
       const off = { ...diagnosis, workload, ...(isHeld && { reason: { kind: 'unmanaged' } as const }) };
       switchedOff.push(off);

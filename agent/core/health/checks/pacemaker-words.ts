@@ -23,13 +23,13 @@ export const listSome = (names: readonly string[]): string =>
 
 export const idsOf = (workloads: readonly Workload[]): string[] => workloads.map(({ id }) => id);
 
-/** The fate of a resource that does not serve. A blocked one may still be active. */
+/** Returns the fate of a resource that does not provide its service. A blocked resource may still be active. */
 export const toOutage = ({ id, nodes, state }: Workload): WorkloadFate => ({
   id,
   fate: state === 'blocked' ? 'failing' : nodes.length > 0 ? 'not-promoted' : 'down',
 });
 
-/** The services among these that run now. */
+/** Returns those of the workloads that are services and are running now. */
 export const listUnprotected = (workloads: readonly Workload[]): WorkloadFate[] =>
   withFate(
     idsOf(workloads.filter((workload) => isService(workload) && !isNodeMonitor(workload) && workload.nodes.length > 0)),
@@ -71,7 +71,7 @@ export function keyOfObstacle({ detail, kind, resource }: Obstacle): string {
   return `${kind} ${resource} ${kind === 'condition' || detail === OPT_IN ? detail : ''}`;
 }
 
-/** A clause without a full stop, with the obstacles that are easiest to remove first. */
+/** Returns a clause without a full stop. It begins with the obstacles that are easiest to remove. */
 export function describeObstacles(obstacles: readonly Obstacle[]): string {
   const sorted = obstacles.toSorted((a, b) => OBSTACLES.indexOf(a.kind) - OBSTACLES.indexOf(b.kind));
   const clauses = [...Map.groupBy(sorted, keyOfObstacle).values()].flatMap((same) =>
@@ -92,10 +92,13 @@ export const quoteFailures = ({ nameOf }: PacemakerCluster, failures: readonly F
     text: `Failed action: ${resource} ${operation}: ${reason}`,
   }));
 
-/** Pacemaker's words for any failure. */
+/** Pacemaker uses these words for any failure, so they say nothing about the cause. */
 const SAYS_NOTHING = /^(error|error occurred|unknown error|failed)$/i;
 
-/** The fields of a finding that tell of the first of these failures. If the same has failed on several nodes, any may have the quote. */
+/**
+ * Returns the detail and the quote for the first of these failures. If several nodes have the same failure, the quote may come from any
+ * of them.
+ */
 export function citeFailure(
   cluster: PacemakerCluster,
   failures: readonly FailedAction[],

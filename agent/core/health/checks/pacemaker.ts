@@ -55,7 +55,7 @@ function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[]
   );
 }
 
-/** On other clusters Pacemaker may know a node by another name than corosync.conf. */
+/** Without our agent, Pacemaker may know a node by a name that differs from the one in corosync.conf. */
 function findRenamedNodes({ nameOf, observationOf, runner, status }: PacemakerCluster): Finding[] {
   const renamed = status.nodes
     .filter(

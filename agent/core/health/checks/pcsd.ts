@@ -12,14 +12,14 @@ import { valueOf } from '../observation/observation.ts';
 import type { PcsdState } from '../observation/pacemaker-settings.ts';
 import { answerFor, type Probe } from './answers.ts';
 
-/** pcsd may start this long after Corosync, in seconds. */
+/** pcsd may start this many seconds after Corosync. */
 const START_S = 30;
 /** The nodes answer the same round of questions within this time. */
 const SAME_ROUND_MS = 10_000;
 
 function listAnswers({ nodes }: Facts) {
   return listLiveNodes({ nodes }).flatMap(({ name: asker, observation: { atMs, pcsd, software } }) => {
-    // crmsh manages such a cluster, and pcs is only installed.
+    // If crmsh has left its traces, it manages the cluster, and pcs is merely installed.
     const usesCrm = valueOf(software)?.toolSigns.some((sign) => sign.startsWith('crm-')) === true;
     if (pcsd?.state !== 'known' || usesCrm) return [];
     const ageS = (atMs - pcsd.atMs) / 1000;
@@ -49,7 +49,7 @@ function authenticate(answers: readonly Answer[], reason: string): Remedy {
   return { text, steps, isManual: true };
 }
 
-/** An answer from before the fault does not show that pcsd is still running, and a node without a fault is asked rarely. */
+/** Only an answer from after the fault shows that pcsd is still running. A node that sees no fault is asked rarely, so its answer may be older. */
 function findCause({ name, respondsAt, sinceMs }: Answer, all: readonly Answer[]): 'blocked' | 'moved' | 'stopped' {
   if (respondsAt !== undefined) return 'moved';
   const responds = (other: Answer): boolean => other.said !== 'offline' || other.respondsAt !== undefined;
@@ -72,7 +72,7 @@ function reach(cause: ReturnType<typeof findCause>, offline: readonly Answer[]):
   };
 }
 
-/** Each node has its own tokens, so the nodes may be refused by different ones. */
+/** Each node has its own tokens, so each may be refused by a different set of nodes. */
 function describeRefusals(refused: readonly Answer[]): string {
   const targetsOf = (node: string): string =>
     listed(refused.flatMap(({ asker, name }) => (asker === node ? name : [])));

@@ -20,7 +20,7 @@ import { withFate, type CheckId, type Fate, type Finding, type Remedy } from '..
 import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { answerFor, type Answer, type Probe } from './answers.ts';
 
-/** Why one guest fails a check. */
+/** The reason why one guest fails a check. */
 interface Failure {
   readonly fault: Fault;
   readonly fate: Fate;
@@ -33,13 +33,13 @@ interface Failure {
   readonly remedy?: GroupRemedy | Remedy | string;
   /** The task that has put the guest into the error state. */
   readonly task?: FailedTask & { readonly node: string };
-  /** Those whose faults may be the cause. */
+  /** The nodes whose faults may be the cause. */
   readonly nodes?: readonly string[];
 }
 
 type Outcome = { readonly answer: Exclude<Answer, 'no'>; readonly reason: string } | Failure;
 
-/** A start includes the recovery of its disks, but none takes this long. */
+/** A start that takes longer than this is stuck, even allowing for the recovery of the guest's disks. */
 const START_MS = 300_000;
 
 const bringBack = (text: string): Remedy => ({ text, needsAbsentNodes: true });
@@ -126,7 +126,7 @@ function explainError(facts: Facts, { node, sid }: PlacedService, fate: Fate): F
   };
 }
 
-/** The first node that has a process of each guest, and the names of the nodes whose processes are known. */
+/** Finds the first node that runs a process of each guest, and lists the nodes whose processes are known. */
 function indexProcesses(facts: Facts) {
   const seen = listLiveNodes(facts).filter(({ observation }) => observation.guests.state === 'known');
   const runners = seen.flatMap((node) =>
@@ -137,7 +137,7 @@ function indexProcesses(facts: Facts) {
 
 type Processes = ReturnType<typeof indexProcesses>;
 
-/** Null for a guest that the finding about frozen guests names. */
+/** Returns null for a guest that the finding about frozen guests already names. */
 function explainState(facts: Facts, ha: HaScene, processes: Processes, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
   const runner = processes.runners.get(sid);
@@ -165,7 +165,7 @@ function explainState(facts: Facts, ha: HaScene, processes: Processes, service: 
   return explainOnMember(ha, service, node.name, isSeen);
 }
 
-/** `isSeen`: the processes of the node are known, and the guest has none. */
+/** `isSeen` means that the node has reported its processes, and that the guest has none. */
 function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: string, isSeen: boolean): Outcome {
   const isConfirmed = ha.manager.services.some((service) => service.sid === sid && service.isRunning);
   const isLrmDead = ha.deadLrms.has(node);
@@ -219,7 +219,7 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
     : { answer: 'unknown', reason: `HA is starting it on ${node}.` };
 }
 
-/** These lie in the cluster, and not in the guest or its way to a node. */
+/** These obstacles come from the HA setup of the cluster, and not from what the guest needs on a node. */
 const COMMON_OBSTACLES: readonly Obstacle[] = ['crm', 'group', 'rule'];
 
 /** A fault of the node has a finding of its own, which then explains that of the guest. */
@@ -239,7 +239,7 @@ function predictIn({ cluster }: Facts, proxmox: HaScene): Predict {
   };
 }
 
-/** Null where another result says why HA would not recover the guest. */
+/** Returns null if another result already says why HA would not recover the guest. */
 function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, predict: Predict): Outcome | null {
   const { nodes } = facts;
   if (service.wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${service.wanted}".` };

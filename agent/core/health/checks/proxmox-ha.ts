@@ -25,7 +25,7 @@ import { valueOf } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { checkGuests } from './proxmox-guests.ts';
 
-/** The HA guests that are known to run. One that is down has a finding of its own. */
+/** Returns the HA guests that are known to run. A guest that is down has its own finding. */
 function listUnprotected(facts: Facts, { manager, services }: HaScene, among?: readonly string[]): WorkloadFate[] {
   const running = new Map(
     listProxmoxNodes(facts).map(({ name, observation }) => [name, valueOf(observation.guests)?.running]),
@@ -95,9 +95,9 @@ function findFrozenGuests(facts: Facts, ha: HaScene, live: readonly LiveNode[]):
   });
 }
 
-/** `named`: the nodes whose frozen guests have a finding. */
+/** `named` has the nodes whose frozen guests already have a finding. */
 const findDeadLrms = (facts: Facts, { deadLrms, source }: HaScene, named: readonly string[]): Finding[] =>
-  // Each node may have a cause of its own.
+  // Each node gets its own finding, because it may have its own cause.
   [...deadLrms].flatMap(([name, state]) => {
     if (named.includes(name)) return [];
     const host = listProxmoxNodes(facts).find((node) => node.name === name);

@@ -41,7 +41,7 @@ const RESET_COMING: Fault = {
 const QDEVICE_NO_VOTE: Fault = {
   ...SYMPTOM,
   id: 'witness-no-vote',
-  // The votes of the cluster are complete as long as the QDevice votes for one node.
+  // The headline omits a fault of single nodes, because the cluster has all its votes while the QDevice votes for any node.
   isInHeadline: 'unless-on-nodes',
   severity: 'warning',
   impact: 'redundancy',
@@ -87,7 +87,7 @@ function checkQDevice(facts: Facts): Finding[] {
 
 const responds = ({ hasReported, isOn }: NodeFacts): boolean => hasReported === true || isOn === true;
 
-/** The absent nodes that may be powered off. Empty where forcing quorum is unsafe anyway, because another partition runs. */
+/** Returns the absent nodes that may be powered off. Returns none if another partition is running, because forcing quorum is then unsafe. */
 function listMaybeOff({ cluster: { nodes, quorum } }: Facts): string[] {
   const absent = nodes.filter(({ state }) => state === 'absent');
   const isRunning = ({ status: { state } }: NodeFacts): boolean => state === 'cut-off';
@@ -107,7 +107,7 @@ function adviseOnQuorum(facts: Facts): Remedy {
       doNot:
         'Do not force quorum while nodes are running in another partition, because both sides could then run the same workloads.',
     };
-  // A node that responds can give its vote, which is better than any force.
+  // A node that responds can rejoin and vote, which is safer than forcing quorum.
   const canReturn = off.length === 0 || nodes.some((node) => node.state === 'absent' && responds(node));
   return {
     text: canReturn
@@ -146,7 +146,7 @@ function adviseOnReset(facts: Facts): Remedy {
 }
 
 function checkWatchdogs(facts: Facts): Finding[] {
-  // The second check reports a node that HA cannot keep alive for lack of /etc/pve.
+  // The check "Shared configuration" already reports a node whose watchdog expires because /etc/pve does not work.
   const stalled = namesOf(listLiveNodes(facts).filter(({ observation }) => findWatchdogStall(observation) !== null));
   const nodes = namesOf(
     facts.cluster.nodes.filter(({ name, resetsAtMs }) => resetsAtMs !== undefined && !stalled.includes(name)),

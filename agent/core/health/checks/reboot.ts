@@ -1,4 +1,4 @@
-/** The sixth check: each node would come back after a reboot. Its files, its host name and its units answer it. */
+/** The sixth check: each node would come back after a reboot. It reads the files, the host name and the units of each node. */
 import { familyOf } from '../../conf/address.ts';
 import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
@@ -102,14 +102,14 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   });
 }
 
-/** faults/conf-files.ts and keys.ts read the files. */
+/** A node passes only if these facts were read. faults/conf-files.ts and faults/keys.ts report the faults in the files. */
 const isVerified = ({ observation: { diskConf, hostNames, keyDigest, units } }: LiveNode): boolean =>
   [diskConf, hostNames, keyDigest, units].every((fact) => fact !== undefined && fact.state !== 'unreadable');
 
 /** The faults that a node reports while one of its programs exits at each start, or has yet to start. */
 const FAILED_STARTS: readonly NodeFindingId[] = ['database-damaged', 'failed', 'starting', 'not-mounted', 'port-taken'];
 
-/** A reboot may end such a failure or repeat it. A service that was only stopped starts again. */
+/** Nobody knows whether a failed service would start after a reboot. A service that was only stopped does start again. */
 function hasFailedService({ faults, observation }: LiveNode): boolean {
   if (hasAgent(observation)) return faults.some(({ id }) => FAILED_STARTS.includes(id));
   return ['corosync', 'pve-cluster', 'pacemaker'].some(

@@ -36,9 +36,9 @@ const PROBES: readonly Probe[] = [
 
 interface CheckedCluster {
   readonly checks: readonly Check[];
-  /** The worst first, each with its effects. Those that a node reports of itself are only in the checks. */
+  /** The findings with their effects, the worst first. A finding that a node reports about itself is only in the checks. */
   readonly findings: readonly Finding[];
-  /** Also those of the nodes, and those that the headline says. */
+  /** Includes the findings that the nodes report, and those that the headline already states. */
   readonly allFindings: readonly Finding[];
 }
 
@@ -92,7 +92,7 @@ function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] 
 function canExplain(cause: Finding, effect: Finding): boolean {
   const { explains = [], id } = entryOf(cause);
   if (cause.isFromNode) return cause.check === 'quorum' && entryOf(effect).id === 'node-absent';
-  // A node sees from inside what the rule of the same entry sees from outside.
+  // The node's own report and the rule of the same entry describe one fault, so the rule's finding explains the report.
   if (effect.isFromNode && effect.fault === id) return !isInHeadline(cause);
   if (cause.remedy?.averts === 'reset' && effect.fault === 'reset-coming') return true;
   return explains.includes(entryOf(effect).id);
@@ -126,7 +126,7 @@ function nestEffects(findings: readonly Finding[]): Finding[] {
   return below(undefined);
 }
 
-/** The findings of the nodes and of the cluster, the worst first. */
+/** Returns the findings of the nodes and of the cluster, the worst first. */
 export const allFindings = (facts: Facts): Finding[] =>
   worstFirst([
     ...facts.hosts.flatMap(ownFindings).map((found) => deferAdvice(found, facts.cluster.contest)),

@@ -1,4 +1,4 @@
-/** The alarm: the cause of the worst harm, the nodes that are out, and every harm. Pure. */
+/** Composes the alarm, which names the cause of the worst harm, the nodes that are out, and every other harm. Pure. */
 import { isOrAre } from '../../counted.ts';
 import { isAbsence } from '../causes.ts';
 import type { Membership } from '../checks/membership.ts';
@@ -10,19 +10,19 @@ import { isDoubleStart, type Outage, type Reset } from '../harms.ts';
 import { adviseOnStoreFaults, describeStoreFaults, STORE_FAILED } from '../node/store-fault.ts';
 import { distinct, listNames, nameGuests, type KnownGuest } from './names.ts';
 
-/** Whole sentences, in their order. The place of the reset is kept open, because its countdown needs a clock. */
+/** The sentences of the alarm, in order. A reset stays data until it is shown, because its countdown needs the current time. */
 export type Alarm = readonly (string | Reset)[];
 
 export interface Situation {
   readonly facts: ReportedFacts;
   readonly membership: Membership;
-  /** The most harmful first. */
+  /** The most harmful cause comes first. */
   readonly causes: readonly Finding[];
   readonly outages: readonly Outage[];
   readonly reset: Reset | null;
 }
 
-/** Without `nowMs` it has no countdown. */
+/** The sentence has a countdown only if the caller passes `nowMs`. */
 export function describeReset({ atMs, isUncertain, nodes }: Reset, nowMs?: number): string {
   const watchdog = nodes.length === 1 ? 'its watchdog' : 'their watchdogs';
   if (isUncertain) return `${listNames(nodes)} may be reset by ${watchdog} for lack of quorum.`;
@@ -37,17 +37,17 @@ export const listAlarmSentences = (alarm: Alarm, nowMs?: number): string[] =>
 export const describeAlarm = (alarm: Alarm, nowMs?: number, guests: readonly KnownGuest[] = []): string =>
   nameGuests(listAlarmSentences(alarm, nowMs).join(' '), guests);
 
-/** A sentence for each state: `pve1 and pve2 are offline.` */
+/** Returns one sentence for each node state, such as `pve1 and pve2 are offline.` */
 export const describeNodes = (nodes: readonly NodeFacts[]): string[] =>
   [...Map.groupBy(nodes, ({ status }) => status.state)].map(([state, same]) => {
     const names = same.map(({ name }) => name);
-    // Such a host still runs, and so may its guests.
+    // The host is still running, and its guests may be too, so the sentence must not call it offline.
     if (state === 'stopped') return `The cluster engine is stopped on ${listNames(names)}.`;
     if (state === 'unknown') return `The state of ${listNames(names)} is unknown.`;
     return `${listNames(names)} ${isOrAre(names)} ${NODE_STATES[state].phrase}.`;
   });
 
-/** `faulty`: the resource that the sentence before has named. */
+/** `faulty` is the resource that the previous sentence has named. A long list then refers to it as "That resource". */
 function describeFate(outages: readonly Outage[], faulty?: string): string {
   const ids = outages.map(({ id }) => id);
   const nodes = distinct(outages.flatMap((outage) => outage.nodes ?? []));
@@ -75,7 +75,7 @@ function describeFate(outages: readonly Outage[], faulty?: string): string {
   }
 }
 
-/** A sentence for each kind of outage, the worst first. All that are down are counted together. */
+/** Returns one sentence for each kind of outage, the worst first. Workloads that wait for a fencing count as down. */
 const describeOutages = (outages: readonly Outage[], faulty?: string): string[] =>
   [...Map.groupBy(outages, (outage) => (outage.fate === 'awaits-fencing' ? 'down' : outage.fate)).values()].map(
     (same) => describeFate(same, faulty),
@@ -86,7 +86,7 @@ const isOnlyWaiting = ({ fault }: Finding): boolean => fault === 'awaiting-fenci
 const listAwaited = ({ workloads = [] }: Finding): string[] =>
   workloads.flatMap(({ fate, nodes = [] }) => (fate === 'awaits-fencing' ? nodes : []));
 
-/** HA only waits for a node that has left, so the alarm begins with the reason why it has left. */
+/** Picks the cause that opens the alarm. If HA is only waiting for a node that has left, that is the reason why the node has left. */
 function findLeadingCause(causes: readonly Finding[]): Finding | undefined {
   const [worst] = causes.filter(({ severity }) => severity !== 'info');
   if (worst === undefined || !isOnlyWaiting(worst)) return worst;
@@ -96,10 +96,10 @@ function findLeadingCause(causes: readonly Finding[]): Finding | undefined {
   return causes.find((cause) => withEffects(cause).some(isOfAwaited)) ?? worst;
 }
 
-/** Null where another sentence of the alarm says it: the state of the nodes, the lost quorum, the reset, or the wait for fencing. */
+/** Returns null if another sentence of the alarm already states the cause: a node's state, the lost quorum, a reset, or a pending fencing. */
 function describeCause(found: Finding | undefined, { facts, membership }: Situation): string | null {
   const isAnyOut = facts.nodes.some(({ status }) => NODE_STATES[status.state].isFailure);
-  // The findings of the links do not tell that nodes have lost all contact, and advice keeps no cluster from being sound.
+  // The membership has the better sentence here. A link finding does not say that two nodes have lost all contact, and advice causes no alarm.
   if (found === undefined || found.impact === 'advice' || (found.severity === 'warning' && facts.apart.length > 0))
     return membership.fault === undefined || isAnyOut ? null : `${membership.fault}.`;
   if (isOnlyWaiting(found) && listAwaited(found).length > 0) return null;
@@ -112,7 +112,7 @@ function describeCause(found: Finding | undefined, { facts, membership }: Situat
   return isAbsence(found) && isAnyOut ? null : found.lead;
 }
 
-/** The other members know why a node cannot store changes. A command, and an app without that node, have no other place for the advice. */
+/** Says why nodes cannot store changes. It adds the advice for a node that has not reported, because no finding of that node shows it. */
 function describeStores({ nodes, writeFault }: ReportedFacts): string[] {
   if (writeFault?.scope === 'cluster') return [];
   const unreported = nodes.filter(({ hasReported }) => hasReported !== true);
@@ -125,7 +125,7 @@ export function composeAlarm(situation: Situation): Alarm {
   const { causes, facts, membership, outages, reset } = situation;
   const leading = findLeadingCause(causes);
   const cause = describeCause(leading, situation);
-  // The lead of a finding without a separate cause names its own nodes and workloads.
+  // If the alarm opens with the lead of the finding, it does not repeat the nodes and workloads that this lead names.
   const told = leading !== undefined && cause === leading.lead ? leading : undefined;
   const isToldNode = ({ name, status: { state } }: NodeFacts): boolean =>
     state === 'cut-off'
@@ -163,7 +163,7 @@ export function composeAlarm(situation: Situation): Alarm {
     ...describeStores(facts),
     ...describeNodes(out.filter((node) => !isToldNode(node))),
     ...harms,
-    // These harm a service without naming its workloads.
+    // These findings affect a service but list no workloads, so the outages above do not cover them.
     ...leadOf(
       ({ check, impact, workloads = [] }) => check === 'workloads' && impact === 'service' && workloads.length === 0,
     ),
@@ -172,7 +172,7 @@ export function composeAlarm(situation: Situation): Alarm {
     ...leadOf(({ id }) => id === 'split-brain'),
     ...leadOf(({ id }) => id === 'forced-quorum'),
     ...(hasOutlook && membership.outlook !== undefined ? [membership.outlook] : []),
-    // A fault of the membership weighs more while nothing would recover from it.
+    // A node or link fault is more serious while HA is switched off, so the alarm mentions that too.
     ...(isCalm && membership.level !== 'good' && membership.level !== 'read-only'
       ? leadOf(({ check, impact, nodes }) => check === 'recovery' && impact === 'off' && nodes.length === 0)
       : []),

@@ -1,4 +1,4 @@
-/** The six checks as the rows of their panel. Pure. */
+/** Turns the six checks into the rows of the Health panel. Pure. */
 import { counted } from '../../counted.ts';
 import type { Check } from '../checks/answers.ts';
 import { isUnused } from '../checks/unverified.ts';
@@ -21,14 +21,14 @@ interface CheckRow {
   readonly title: string;
   readonly question: string;
   readonly state: 'error' | 'warning' | 'unknown' | 'passed' | 'off';
-  /** One or two words; '' for a check that has simply passed. */
+  /** The result in one or two words. It is empty if the check has passed without a note. */
   readonly status: string;
-  /** For a check that has passed: the time of its oldest evidence. Null while all of it is current. */
+  /** The time of the oldest evidence of a passed check. It is null while all evidence is current. */
   readonly measuredMs: number | null;
   readonly problems: readonly Problem[];
-  /** One sentence for the closed row; null when it has nothing to add. */
+  /** The sentence that the collapsed row shows. It is null if there is nothing to add. */
   readonly summary: string | null;
-  /** The answers that are no problems, such as `Yes: web and mail`. */
+  /** The answers without a finding, such as `Yes: web and mail`. */
   readonly answers: readonly string[];
 }
 
@@ -42,7 +42,7 @@ function rate(check: Check, problems: readonly Problem[], { facts, health }: Sho
   if (faults.some(({ finding }) => finding.impact === 'off')) return ['warning', 'Off'] as const;
   if (faults.some(({ finding }) => finding.impact !== 'unknown'))
     return ['warning', counted(faults.length, 'warning')] as const;
-  // Without quorum the tools cannot list the workloads, so no results do not mean that there are none.
+  // Without quorum the tools cannot list the workloads. An empty result then does not mean that the cluster has none.
   if (faults.length === 0 && health.level !== 'read-only' && isUnused(check, health.checks, facts))
     return ['off', notes || 'Not used'] as const;
   if (answer === 'unknown' && faults.length === 0 && health.isSound && facts.isSimulated === true)
@@ -91,7 +91,7 @@ function explainUnknown({ results }: Check, cluster: ShownCluster): string | nul
   return cluster.health.level === 'read-only' ? 'Cannot be checked without quorum.' : (unknown[0]?.message ?? null);
 }
 
-/** `open`: the check whose problems are shown in full. A problem that fails several checks is told only once. */
+/** `open` is the expanded check. A problem that fails several checks is described in only one row, and the others refer to it. */
 export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], open: CheckId | null): CheckRow[] {
   const isUnreachable = !cluster.facts.reporter.isLive;
   const unseen = listUnseenGuests(cluster);
@@ -134,7 +134,7 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
       answers: isUnreachable ? [] : listAnswers(check),
     };
   });
-  // Neighbors that are unknown for one reason give it once.
+  // If adjacent rows are unknown for the same reason, only the first one shows it.
   return rows.map((row, index) =>
     row.state === 'unknown' && row.summary === rows[index - 1]?.summary ? { ...row, summary: null } : row,
   );

@@ -8,22 +8,22 @@ import type { ShownCluster } from './shown.ts';
 
 const agree = (subjects: readonly unknown[], verb: string): string => (subjects.length === 1 ? `${verb}s` : verb);
 
-/** False without names. */
+/** Returns true if there is at least one name, and all these nodes are out of the cluster. */
 const areOut = (names: readonly string[], { facts }: ShownCluster): boolean =>
   names.length > 0 &&
   names.every((wanted) => facts.nodes.some(({ name, state }) => name === wanted && state === 'absent'));
 
-/** The ids of the workloads that run on these nodes, or on any node if none is given. */
+/** Returns the IDs of the workloads that run on these nodes. An empty list of nodes means all nodes. */
 function listRunning(nodes: readonly string[], { facts, guests = [], topology, workloads }: ShownCluster): string[] {
   const isWanted = (node: string): boolean => nodes.length === 0 || nodes.includes(node);
   if (workloads === undefined)
     return guests.flatMap(({ id, node, state }) => (state === 'running' && isWanted(node) ? id : []));
-  // The placements include fence devices, and the diagram does not.
+  // The placements include fence devices, which are no workloads. The diagram omits them, so it serves as the filter.
   const drawn = new Set(topology?.nodes.flatMap(({ resources }) => resources.map(({ id }) => id)));
   return workloads.flatMap(({ id, nodes: on }) => (on.some(isWanted) && (facts.hasFiles || drawn.has(id)) ? id : []));
 }
 
-/** The workloads that a fault of HA names, or else all that HA manages. */
+/** Returns the workloads that the finding names. If it names none, it returns all running workloads that HA manages. */
 function listProtected({ workloads = [] }: Finding, cluster: ShownCluster): string[] {
   if (workloads.length > 0) return workloads.map(({ id }) => id);
   return cluster.facts.hasFiles
@@ -59,7 +59,7 @@ function describeTolerance({ facts, health }: ShownCluster): string {
     : lost;
 }
 
-/** Null unless a link of the finding is down between members, and another one connects them. */
+/** Says which links still connect the nodes. Returns null if no link of the finding is down, or if no other link works. */
 function describeSpareLinks({ links = [], ports = [] }: Finding, cluster: ShownCluster): string | null {
   const { linksDown } = cluster.facts;
   const pairs = new Set(linksDown.flatMap(({ link, nodes }) => (links.includes(link) ? nodes.join() : [])));
@@ -123,7 +123,7 @@ function describeOutage({ workloads = [] }: Finding, { health }: ShownCluster): 
   return `${listNames(ids)} ${agree(ids, 'stay')} down until ${end}.`;
 }
 
-/** Null for advice. */
+/** Says what the finding does to the cluster. Returns null for a finding that is only advice. */
 export function describeHarm(found: Finding, cluster: ShownCluster): string | null {
   const { check = 'quorum', fault, impact, nodes, resets = [], subjects = [] } = found;
   if (fault === 'state-unknown') return 'The app cannot tell whether the cluster has quorum, or what is running.';
@@ -157,7 +157,7 @@ export function describeHarm(found: Finding, cluster: ShownCluster): string | nu
   }
 }
 
-/** The effects of nodes that are out, or of a lost quorum. */
+/** Returns the effects of these absent nodes, or of the lost quorum. */
 export function describeLoss(names: readonly string[], cluster: ShownCluster): string[] {
   const { facts, guests = [], guestsWaiting = [], health } = cluster;
   const unknown = guests.filter(({ node, state }) => names.includes(node) && state === 'unknown');

@@ -1,4 +1,4 @@
-/** The level of a cluster, and its label in the sidebar. Pure. */
+/** Decides the level of a cluster's status, and its label. Pure. */
 import { counted } from '../../counted.ts';
 import { isWorse, type Level, type Membership } from '../checks/membership.ts';
 import { CHECK_TITLES, type CheckId, type Finding } from '../finding.ts';
@@ -16,7 +16,7 @@ interface Rated {
   readonly membership: Membership;
   /** The errors and warnings that keep a check from passing. */
   readonly answered: readonly Finding[];
-  /** Those of them that the state of the nodes does not explain, the most harmful first. */
+  /** The findings of `answered` that the state of the nodes does not explain, the most harmful first. */
   readonly faults: readonly Finding[];
   /** The errors and warnings that no other finding explains, the most harmful first. */
   readonly warnings: readonly Finding[];
@@ -73,7 +73,7 @@ export function rateStatus(rated: Rated): Status {
   return { level: 'good', label: 'Partly verified', isSound: true, reservation };
 }
 
-/** `quiet`: no fault was found, but a check has no answer. */
+/** Returns the color of the status. It is `quiet` if no fault was found but a check has no answer. */
 export function verdictTone(verdict: {
   readonly level: Level;
   readonly reset: { readonly isUncertain?: true } | null;

@@ -1,4 +1,4 @@
-/** The problems of a cluster for a place that has only text: a terminal, or the support bundle. Pure. */
+/** Formats the problems of a cluster as plain text, for a terminal or the support bundle. Pure. */
 import { remedyText } from '../finding.ts';
 import { listCheckRows } from './check-rows.ts';
 import { listProblems, type Problem } from './problems.ts';
@@ -14,13 +14,13 @@ function formatProblem({ cause, effects, finding: { remedy }, isFailure, quotes 
   ];
 }
 
-/** The lines of each error and warning, the most harmful first. */
+/** Returns the lines of each error and warning, the most harmful first. */
 export const formatProblems = (cluster: AssessedCluster): string[][] =>
   listProblems(cluster)
     .filter(({ tone }) => tone !== 'quiet')
     .map(formatProblem);
 
-/** A line for each of the six checks. */
+/** Returns one line for each of the six checks. */
 export const formatChecks = (cluster: AssessedCluster): string[] =>
   listCheckRows(cluster, listProblems(cluster), null).map(
     ({ state, status, title }) => `${title}: ${state === 'passed' ? 'Passed' : status}`,

@@ -1,4 +1,4 @@
-/** Words each cause of the verdict as a problem: its cause, its effects and its action. Pure. */
+/** Turns each cause of the verdict into a problem, which has a cause, effects and an action. Pure. */
 import { isAbsence, listByHarm } from '../causes.ts';
 import { findingKey, HARMS, withEffects, type CheckId, type Finding, type Port, type Quote } from '../finding.ts';
 import { isDoubleStart } from '../harms.ts';
@@ -16,16 +16,16 @@ export interface Problem {
   readonly findings: readonly Finding[];
   /** The checks that it concerns. The first is the one that it harms most. */
   readonly checks: readonly CheckId[];
-  /** `quiet`: a note. */
+  /** A problem with the tone `quiet` is only a note. */
   readonly tone: 'bad' | 'warn' | 'quiet';
   /** False if the finding is only a recommendation, or describes something that an administrator has switched off. */
   readonly isFailure: boolean;
-  /** One sentence. */
+  /** The problem in one sentence. */
   readonly brief: string;
   readonly cause: string;
   /** The time at which the first of its nodes has left the cluster, in milliseconds since 1970. */
   readonly sinceMs?: number;
-  /** The words of the cluster's own tools. */
+  /** Quotes from the output of the cluster's own tools. */
   readonly quotes: readonly Quote[];
   readonly effects: readonly string[];
   /** The parts that the diagram marks. */
@@ -35,11 +35,11 @@ export interface Problem {
   readonly workloads: readonly string[];
 }
 
-/** The alarm and the effects name the harm, so the cause leaves that out. */
+/** The text of the cause omits the harm, because the alarm and the effects already state it. */
 const describeCause = (found: Finding): string[] =>
   distinct([found.cause ?? found.lead, ...(found.detail ? [found.detail] : [])]);
 
-/** These only repeat the cause or the alarm. */
+/** Returns true for an effect that would only repeat the cause or the alarm. */
 const isRepetition = (effect: Finding): boolean =>
   effect.isFromNode === true || isAbsence(effect) || effect.fault === 'no-quorum' || effect.impact === 'reset';
 
@@ -65,7 +65,7 @@ function toProblem(finding: Finding, cluster: ShownCluster): Problem {
   const names = absent.map(({ name }) => name);
   const times = absent.flatMap(({ status }) => status.sinceMs ?? []);
   const isOfAbsent = isAbsence(finding) && absent.length > 0;
-  // The verdict weighs an error that only explains why a node is out, and the panel must not contradict it.
+  // An error that only explains why a node is out can leave the status amber. The panel must then not show it in red.
   const isError = findings.some(({ severity }) => severity === 'error') && verdictTone(health) !== 'warn';
   const workloads = findings.flatMap((found) => found.workloads ?? []);
   return {
@@ -93,6 +93,6 @@ function toProblem(finding: Finding, cluster: ShownCluster): Problem {
   };
 }
 
-/** The most harmful first. */
+/** Returns the problems of the cluster, the most harmful first. */
 export const listProblems = (cluster: ShownCluster): Problem[] =>
   cluster.health.causes.map((cause) => toProblem(cause, cluster));

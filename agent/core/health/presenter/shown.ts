@@ -13,10 +13,10 @@ export interface AssessedCluster {
   readonly capabilities?: { readonly runsWorkloads: boolean };
 }
 
-/** With the guests that the page has asked for. They add names and effects, and never change a state. */
+/** Adds the data that only the page has. It supplies names and effects, and never changes the status of the cluster. */
 export interface ShownCluster extends AssessedCluster {
   readonly guests?: readonly KnownGuest[];
-  /** The time of the last answer, while the nodes are slow to respond. */
+  /** The time of the last answer. It is set only while the nodes are slow to respond. */
   readonly asOfMs?: number | null;
   /** A sentence from each node whose guests wait for quorum to start. */
   readonly guestsWaiting?: readonly string[];

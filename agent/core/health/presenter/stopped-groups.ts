@@ -1,8 +1,8 @@
-/** Workloads that run nowhere for the same reason. Pure. */
+/** Groups the stopped workloads by their reason. Pure. */
 
 export interface StoppedGroup {
   readonly ids: readonly string[];
-  /** A sentence that fits any number of workloads. Null when no reason is known. */
+  /** The reason, as a sentence that fits any number of workloads. It is null if the reason is unknown. */
   readonly reason: string | null;
 }
 

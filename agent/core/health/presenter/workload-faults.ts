@@ -1,4 +1,4 @@
-/** The workloads that the diagram marks, from the outages of the verdict. Pure. */
+/** Derives from the verdict which workloads the diagram marks as faulty. Pure. */
 import { withEffects } from '../finding.ts';
 import { isDoubleStart, isDown } from '../harms.ts';
 import { groupByReason, type StoppedGroup } from './stopped-groups.ts';
@@ -6,13 +6,13 @@ import { distinct } from './names.ts';
 import type { AssessedCluster } from './shown.ts';
 
 export interface WorkloadFaults {
-  /** The nodes with a copy, by the id of the workload. */
+  /** Maps the ID of each workload that runs twice to the nodes that run it. */
   readonly twice: Readonly<Record<string, readonly string[]>>;
-  /** They should run, and no reachable node runs them. */
+  /** These workloads should run, but no reachable node runs them. */
   readonly down: readonly string[];
-  /** They fail their check, although a node may still run them. */
+  /** These workloads fail their check, although a node may still run them. */
   readonly failing: readonly string[];
-  /** HA manages them. */
+  /** HA manages these workloads. */
   readonly managed: readonly string[];
 }
 
