@@ -2,7 +2,7 @@
 import { computed, onScopeDispose, shallowRef, watch } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import { formatSpan } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
-import type { Effect, FailureForecast } from '../../agent/core/health/forecast/effects.ts';
+import { formatTargets, type Effect, type FailureForecast } from '../../agent/core/health/forecast/effects.ts';
 import { forecastGuests } from '../../agent/core/health/forecast/guests.ts';
 import { forecastMembership, nameNodes } from '../../agent/core/health/forecast/membership.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -59,8 +59,6 @@ const order = Object.keys(FATES);
 const effects = computed(() =>
   (forecast.value?.effects ?? []).toSorted((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate)),
 );
-const formatTargets = (to: readonly string[]): string =>
-  to.length > 3 ? `one of ${to.length} nodes` : to.join(' or ');
 
 const guests = useGuests();
 function formatName(id: string): string {
@@ -89,6 +87,10 @@ const lacksGuests = computed(
         <span v-if="withoutHa.reset.length > 0" class="reason muted small-text">
           This also stops the guests without HA: {{ formatGuestNames(withoutHa.reset, 10) }}
         </span>
+      </li>
+      <li v-if="left.possibleResets.length > 0" class="unknown breaks">
+        <span class="fate">A watchdog may reset</span> {{ listed(nameNodes(cluster.facts, left.possibleResets)) }}
+        <span class="reason muted small-text">The app could not read whether one is armed.</span>
       </li>
       <li v-for="{ name, fate, to, reason } in effects" :key="name" class="breaks" :class="fate">
         <strong>{{ formatName(name) }}</strong> <span class="fate">{{ FATES[fate] }}</span> {{ formatTargets(to) }}

@@ -59,7 +59,7 @@ function readEffect(name: string, effect: Effect | undefined): Claim {
 }
 
 async function readWhatIf(app: HostApp, cluster: ClusterView, nodeId: number, places: Places): Promise<Claim[]> {
-  const { effects, isQuorate, resets } = await app.api.forecastFailure(cluster.id, [nodeId], true);
+  const { effects, isQuorate, possibleResets, resets } = await app.api.forecastFailure(cluster.id, [nodeId], true);
   const source = 'What if';
   const others = resets.filter((name) => cluster.members.find((node) => node.name === name)?.nodeId !== nodeId);
   const effectOn = new Map(effects.map((effect) => [effect.name, effect]));
@@ -68,7 +68,7 @@ async function readWhatIf(app: HostApp, cluster: ClusterView, nodeId: number, pl
     {
       source,
       subject: { kind: 'no-reset' },
-      said: sayIf(others.length === 0),
+      said: others.length === 0 && possibleResets !== undefined ? 'unknown' : sayIf(others.length === 0),
       words: `resets: ${others.join() || 'none'}`,
     },
     ...[...places.keys()].map((name) => readEffect(name, effectOn.get(name))),

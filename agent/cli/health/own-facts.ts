@@ -7,7 +7,7 @@ import { runChecks } from '../../core/health/checks/run-checks.ts';
 import { loginsRefused } from '../../core/health/faults/ssh.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
 import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
-import type { Facts } from '../../core/health/cluster/facts.ts';
+import type { ArmedWatchdog, Facts } from '../../core/health/cluster/facts.ts';
 import { finding, type Finding } from '../../core/health/finding.ts';
 import type { AssessedCluster } from '../../core/health/presenter/shown.ts';
 import { verdictOf } from '../../core/health/verdict.ts';
@@ -46,8 +46,10 @@ export function ownFacts(
   state: NodeState,
   underWay?: string | null,
   standby: readonly Standby[] = [],
+  armedWatchdog: ArmedWatchdog | null = null,
 ): Facts {
-  return assessReports([{ ...ownReport(node, state, underWay), standby }]).facts;
+  return assessReports([{ ...ownReport(node, state, underWay), standby, ...(armedWatchdog && { armedWatchdog }) }])
+    .facts;
 }
 
 /** A pmxcfs that hangs must not hold up `pvecm status`. */

@@ -38,6 +38,7 @@ import { changeUnderWay } from '../../rollout/store.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { readStandby } from '../../node/standby.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
 import { printedAnswer } from './printed-findings.ts';
 import { observeNodes } from './observe-nodes.ts';
 import { ownFacts, ownVerdict } from './own-facts.ts';
@@ -103,7 +104,7 @@ export async function readStopFacts(
     readStandby(tree),
     ownVerdict(node, state),
   ]);
-  const facts = ownFacts(node, state, underWay, standby);
+  const facts = ownFacts(node, state, underWay, standby, await armedWatchdog());
   const details = {
     ...measuredByPmxcfs(rrd ?? ''),
     pacemaker: await askPacemaker(node, state, facts, nodeIds).catch(messageOf),

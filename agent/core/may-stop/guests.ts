@@ -1,6 +1,6 @@
 /** Finds out what happens to the guests and services of a node that stops. Pure. */
 import { listed } from '../conf/named-node.ts';
-import type { Effect } from '../health/forecast/effects.ts';
+import { formatTargets, type Effect } from '../health/forecast/effects.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { reportKilledGuests, reportKilledResources } from './killed.ts';
 import { costs, fact, type StopFinding } from './reasons.ts';
@@ -214,7 +214,10 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): StopFi
     ...[...targets.values()].map((same) => {
       const { fate = 'moves', to = [] } = same[0] ?? {};
       const [verb, where] = fate === 'moves' ? ['moves', 'to'] : [fate === 'promoted' ? 'promotes' : 'restarts', 'on'];
-      return fact('services', `Pacemaker ${verb} ${listed(same.map(({ name }) => name))} ${where} ${listed(to)}.`);
+      return fact(
+        'services',
+        `Pacemaker ${verb} ${listed(same.map(({ name }) => name))} ${where} ${formatTargets(to)}.`,
+      );
     }),
   ];
 }

@@ -28,11 +28,14 @@ function describeStop(facts: StopFacts) {
   return { nodeIds, name: listed(nameNodes(facts, nodeIds)), others, working: others.filter(isWorking), after };
 }
 
-/** A sentence, or nothing. */
-const describeResets = (facts: StopFacts, { resets }: Remainder): string =>
-  resets.length === 0
-    ? ''
-    : ` The watchdog would reset ${listed(nameNodes(facts, resets))}, which stops everything that runs there.`;
+/** Sentences, or nothing. */
+function describeResets(facts: StopFacts, { possibleResets, resets }: Remainder): string {
+  const [certain, possible] = [resets, possibleResets].map((ids) => listed(nameNodes(facts, ids)));
+  return [
+    resets.length > 0 ? ` The watchdog would reset ${certain}, which stops everything that runs there.` : '',
+    possibleResets.length > 0 ? ` It is unknown whether a watchdog would reset ${possible}.` : '',
+  ].join('');
+}
 
 /** A drained node is usually about to stop too. A standby that was set with the tools of Pacemaker may be permanent. */
 export function drainedVotes(facts: StopFacts): StopFinding[] {

@@ -40,14 +40,42 @@ export const SCHEDULER_S = 23;
 
 const VERBS = 'Start|Stop|Move|Migrate|Recover|Restart|Promote|Demote|Re-promote|Fence';
 
-/** Prints the summary, and the scores of each resource that no node accepts. */
+/**
+ * Prints the summary, and the scores of each resource that no node accepts. For the resources that go to a new node, it also prints all
+ * nodes whose score is no lower.
+ */
 // shellcheck skip: This is an awk program.
-const SUMMARIZE = String.raw`/^(native_color|pcmk__(native_allocate|primitive_assign)): / {
+const SUMMARIZE = String.raw`function note(key, node, text) {
+  sub(/:$/, "", node)
+  if (!(node in seen)) nodes[seen[node] = ++count] = node
+  score[key, node] = text ~ /^-/ ? -1 : text ~ /INFINITY/ ? 1000000 : text + 0
+}
+function tie(key, id, target,   i, equal) {
+  if (!((key, target) in score) || score[key, target] < 0) return
+  for (i = 1; i <= count; i++)
+    if ((key, nodes[i]) in score && score[key, nodes[i]] >= score[key, target]) equal = equal "," nodes[i]
+  if (equal != "," target) tied[equal] = tied[equal] " " id
+}
+/^(native_color|pcmk__(native_allocate|primitive_assign)): / {
   if ($7 ~ /^-/) scores[$2] = scores[$2] ", " $6 " " $7; else fits[$2] = 1
+  note($2, $6, $7)
   next
 }
-/^[ *]*(${VERBS}) / { print }
-END { for (id in scores) if (!(id in fits)) print "refused " id " " substr(scores[id], 3) }`;
+/^[^ ]+ promotion score on / { sub(/:[0-9]+$/, "", $1); note("promoted " $1, $5, $6) }
+/^[ *]*(${VERBS}) / {
+  print
+  sub(/^[ *]*/, ""); sub(/ *[)].*/, "")
+  id = $2; sub(/:[0-9]+$/, "", id)
+  if ($1 == "Promote") tie("promoted " id, id, $NF); else if ($1 ~ /^(Start|Move|Migrate|Recover)$/) tie($2, id, $NF)
+}
+END {
+  for (id in scores) if (!(id in fits)) print "refused " id " " substr(scores[id], 3)
+  if (count) print "scored"
+  for (equal in tied) print "tied " substr(equal, 2) tied[equal]
+}`;
+
+/** Shortens the output of "crm_simulate --run --show-scores" in $printed. */
+export const PRINT_SUMMARY = `printf '%s\\n' "$printed" | awk ${quote(SUMMARIZE)}`;
 
 /** Since Pacemaker 2.1.3, the XML of crm_mon leaves out the probes that have ended with "invalid parameter" or "not installed". */
 // shellcheck skip: This is an awk program.
@@ -69,11 +97,11 @@ export const ASK_SCHEDULER = `{ command -v crm_simulate && pidof pacemakerd; } >
 ${withCibCopy(`end=$(($(date +%s) + ${BUDGET_S}))
 simulate() {
   title=$1; shift
-  printed=$(timeout -k 1 ${SIMULATION_S} crm_simulate --xml-file "$CIB_file" --run "$@" 2>/dev/null) || return
-  echo "= $title"; printf '%s\\n' "$printed" | awk ${quote(SUMMARIZE)}
+  printed=$(timeout -k 1 ${SIMULATION_S} crm_simulate --xml-file "$CIB_file" --run --show-scores "$@" 2>/dev/null) || return
+  echo "= $title"; ${PRINT_SUMMARY}
 }
 grep -m 1 -o '<cib [^>]*' "$CIB_file" | grep -oE ' (admin_epoch|epoch|num_updates)="[0-9]*"' | tr -d '\\n'; echo
-simulate next --show-scores || { echo 'crm_simulate returned no result'; exit 1; }
+simulate next || { echo 'crm_simulate returned no result'; exit 1; }
 awk ${quote(FAILED_PROBES)} "$CIB_file"
 { ${CRM_MON}; } 2>/dev/null | sed -n ${quote(BUSY_NODES)} | while read -r type node; do
   [ "$(date +%s)" -lt "$end" ] || break
@@ -117,7 +145,12 @@ function readAction(line: string): PlannedAction | [] {
 /** `printed`: the text of "crm_simulate --run". With --show-scores it has neither headings nor bullets. */
 export function readTransition(printed: string): Transition {
   const lines = printed.split('\n');
+  const ties = [...printed.matchAll(/^tied (\S+) (.+)$/gm)].flatMap(([, names = '', ids = '']) => {
+    const nodes = names.split(',');
+    return ids.split(' ').map((resource) => ({ resource, nodes }));
+  });
   return {
+    ...(lines.includes('scored') && { ties }),
     actions: lines.flatMap(readAction),
     fenced: lines.flatMap((line) => /^[ *]*Fence \(\w+\) (\S+)/.exec(line)?.[1] ?? []),
   };

@@ -1,4 +1,5 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
+import { armedWatchdogOf } from '../../../agent/core/health/observation/watchdog.ts';
 import { forecastMembership } from '../../../agent/core/health/forecast/membership.ts';
 import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
 import { findRejectedConf } from '../../../agent/core/health/faults/rejected-conf.ts';
@@ -24,14 +25,7 @@ import { withFullStop } from '../../../agent/core/typography.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState, DiagnosisState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
 import { resetOf } from './health.ts';
-import {
-  armedWatchdogOf,
-  diskVersionOf,
-  expiringWatchdogOf,
-  troubleOn,
-  openFirewallChangeOf,
-  openApplyOf,
-} from './host-facts.ts';
+import { diskVersionOf, expiringWatchdogOf, troubleOn, openFirewallChangeOf, openApplyOf } from './host-facts.ts';
 import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
 import { explainStoreFaults } from '../../../agent/core/health/node/store-fault.ts';
@@ -176,7 +170,9 @@ export function clusterView(
     };
   });
   const told = isLive ? (report?.fileSystem?.writability.kind ?? 'unknown') : 'unknown';
-  const [watchdog] = reachable.flatMap((host) => armedWatchdogOf(host) ?? []).sort((a, b) => a.timeoutS - b.timeoutS);
+  const [watchdog] = reachable
+    .flatMap((host) => armedWatchdogOf(host.observation) ?? [])
+    .sort((a, b) => a.timeoutS - b.timeoutS);
   const fencing = clusterFencingOf(
     reachable.map(({ observation }) => ({ name: hostnameOf(observation), observation })),
   );

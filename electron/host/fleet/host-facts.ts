@@ -1,13 +1,12 @@
 /** Facts that our agent reports, and that follow from the observation on any other host. Pure. */
 import { versionOf } from '../../../agent/core/conf/read-model.ts';
-import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
-import { watchdogOfSbd } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
 import type { ArmedWatchdog } from '../../../agent/core/health/cluster/facts.ts';
 import { faultsOf } from '../../../agent/core/health/cluster/nodes.ts';
 import { healthProblemOf, type HealthProblem } from '../../../agent/core/health/node/reported.ts';
 import { hasLocalPmxcfs } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { isFinished, type TrialState } from '../../../agent/core/health/observation/trial-state.ts';
+import { armedWatchdogOf } from '../../../agent/core/health/observation/watchdog.ts';
 import type { OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import type { ReportedHost } from './host-report.ts';
 
@@ -21,18 +20,13 @@ export const troubleOn = ({ observation, report }: Host): HealthProblem | null =
     ? healthProblemOf(faultsOf(observation).filter(({ part }) => part === 'files'))
     : (report.trouble ?? null);
 
-export function armedWatchdogOf({ observation: { proxmoxHa, sbd }, report }: Host): ArmedWatchdog | null {
-  if (report !== null) return report.armedWatchdog ?? null;
-  return valueOf(proxmoxHa)?.isWatchdogArmed === true ? PROXMOX_WATCHDOG : watchdogOfSbd(valueOf(sbd));
-}
-
 /** The armed watchdog of a node that is known to lack quorum. */
 export function expiringWatchdogOf(host: Host): ArmedWatchdog | null {
   const { observation, report } = host;
   if (report !== null) return report.watchdog ?? null;
   const lacksQuorum = statusOf(observation)?.quorum.quorate === false && observation.engine.state !== 'unreadable';
   // In local mode, the lock of HA does not depend on the quorum.
-  return lacksQuorum && !hasLocalPmxcfs(observation) ? armedWatchdogOf(host) : null;
+  return lacksQuorum && !hasLocalPmxcfs(observation) ? (armedWatchdogOf(observation) ?? null) : null;
 }
 
 /** A rollback timer counts the seconds since the boot. */

@@ -1,16 +1,10 @@
 /** Fills the field `report` of a host in the snapshot, which has the same form for every host. Pure. */
+import { armedWatchdogOf } from '../../../agent/core/health/observation/watchdog.ts';
 import { addressesOf, clockOf, hasSystemd } from '../../../agent/core/health/observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ShownReport } from '../api.ts';
-import {
-  armedWatchdogOf,
-  diskVersionOf,
-  expiringWatchdogOf,
-  openApplyOf,
-  openFirewallChangeOf,
-  troubleOn,
-} from './host-facts.ts';
+import { diskVersionOf, expiringWatchdogOf, openApplyOf, openFirewallChangeOf, troubleOn } from './host-facts.ts';
 
 export const shownReport = ({
   guests: _,
@@ -23,7 +17,7 @@ export const shownReport = ({
 export function showObservation(observation: Observation): ShownReport {
   const host = { observation, report: null };
   const standby = valueOf(observation.standby);
-  const armedWatchdog = armedWatchdogOf(host);
+  const armedWatchdog = armedWatchdogOf(host.observation) ?? null;
   const watchdog = expiringWatchdogOf(host);
   const trouble = troubleOn(host);
   return {

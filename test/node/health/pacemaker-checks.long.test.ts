@@ -129,6 +129,30 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     assert.deepEqual(readdirSync('/var/lib/pacemaker/cib'), before);
   });
 
+  test('the forecast names every node with the best score, also for the resources that follow another', async () => {
+    const follow = (id: string, leader: string, more = ''): string =>
+      `<rsc_colocation id="${id}-with" rsc="${id}" with-rsc="${leader}" score="INFINITY" ${more}/>`;
+    const cluster = await assess({
+      resources: SERVICE + database() + dummy('report') + dummy('writer') + dummy('batch'),
+      constraints:
+        ON_DB1 +
+        follow('report', 'service') +
+        follow('writer', 'db-clone', 'with-rsc-role="Promoted"') +
+        location('first', 'batch', 'db1', 100) +
+        location('second', 'batch', 'db3', 50),
+      attributes: [{ 'master-db': 100 }, { 'master-db': 10 }, { 'master-db': 10 }],
+    });
+    assert.equal(answerOf(cluster, 'recovery', 'app'), 'yes: If db1 failed, it would start on db2 or db3.');
+    assert.deepEqual(await whatIf(1), [
+      'vip moves db2,db3',
+      'app moves db2,db3',
+      'db promoted db2,db3',
+      'report moves db2,db3',
+      'writer moves db2,db3',
+      'batch moves db3',
+    ]);
+  });
+
   test('what an administrator has switched off raises no alarm', async () => {
     const cluster = await assess({
       resources: `${dummy('old', DISABLED())}${dummy('report')}${dummy('beside')}${dummy('geo')}${dummy('geo-app')}${dummy('last')}

@@ -12,7 +12,7 @@ import { recoveryProgress } from '../../../electron/host/drivers/proxmox/recover
 import { checkTimers, whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
 import type { Survey, SurveyedNode } from '../../../electron/host/drivers/adopted/survey.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { armedWatchdogOf } from '../../../electron/host/fleet/host-facts.ts';
+import { armedWatchdogOf } from '../../../agent/core/health/observation/watchdog.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
 import { observe, reportOf } from './recorded-cluster.ts';
 
@@ -74,7 +74,7 @@ describe('the watchdog', () => {
   test('is armed where the node says so, also when all guests are stopped', () => {
     const nodes = nodesOf({ armed: [2], services: { 'vm:100': on(2, 'stopped') } });
     assert.deepEqual(
-      nodes.map(({ facts }) => armedWatchdogOf({ observation: facts.observation, report: null })?.timeoutS),
+      nodes.map(({ facts }) => armedWatchdogOf(facts.observation)?.timeoutS),
       [undefined, 60, undefined],
     );
     assert.equal(isHaArmed(nodesOf({ armed: [2] })), true);

@@ -27,7 +27,7 @@ function assess({ power = POWER, unit = 'LoadState=loaded\n' } = {}) {
     monitor: formatMonitor(resources),
     cib: formatCib(resources).replace('</configuration>', ORDER),
     scheduler: SCHEDULER,
-    'resource-support': `unit systemd:shop shop.service\nunits\n${unit}`,
+    'resource-support': `script ${WEB.agent} /Dummy installed\nunit systemd:shop shop.service\nunits\n${unit}`,
   });
 }
 

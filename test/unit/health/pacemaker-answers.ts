@@ -12,9 +12,15 @@ export function load(state: string): Record<string, string> {
   return JSON.parse(text.replaceAll(/hp(\d)/g, 'db$1')) as Record<string, string>;
 }
 
+/** The lines of the answer `resource-support` for a node that has all the OCF agents. */
+const installAgents = ({ monitor = '' }: Readonly<Record<string, string>>): string =>
+  [...new Set(monitor.replaceAll('ocf::', 'ocf:').match(/(?<=resource_agent=")ocf:[^"]+/g))]
+    .map((agent) => `script ${agent} /${agent} installed\n`)
+    .join('');
+
 /** `answers`: the output for each question, which all three nodes give. */
 export function assessAnswers(answers: Readonly<Record<string, string>>): Assessment {
-  const all = { running: 'corosync\npacemakerd\n', ...answers };
+  const all = { running: 'corosync\npacemakerd\n', 'resource-support': `${installAgents(answers)}units\n`, ...answers };
   const told = Object.fromEntries(Object.entries(all).map(([name, text]) => [name, said(text)]));
   const hosts = NAMES.map((id) => ({ id, isLive: true, observation: facts(id, told).observation }));
   return assessCluster({ hosts }) ?? assert.fail('no cluster');

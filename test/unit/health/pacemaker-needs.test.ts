@@ -32,6 +32,15 @@ test('a unit must be present and not masked, and no answer is unknown', () => {
   assert.match(check([{ id: 'shop', agent: 'systemd:shop' }], {}), /^unknown unit/);
 });
 
+test('a resource agent that was not read is unknown', () => {
+  const web = [{ id: 'web', agent: 'ocf:heartbeat:apache' }];
+  assert.equal(check(web, {}), 'yes');
+  assert.equal(
+    check(web, { 'resource-support': '' }),
+    'unknown agent: It is unknown whether db2 has ocf:heartbeat:apache.',
+  );
+});
+
 test('the class "service" takes an init script or a unit', () => {
   const checkService = (script: string, unit: string): string =>
     check([{ id: 'shop', agent: 'service:shop' }], {

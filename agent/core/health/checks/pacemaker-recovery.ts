@@ -1,5 +1,4 @@
 /** The fourth check on Pacemaker: the forecast for the failure of each node recovers every resource. Pure. */
-import { listed } from '../../conf/named-node.ts';
 import type { Diagnosis, Obstacle } from '../pacemaker/why-stopped.ts';
 import { applyTransition, isNodeMonitor, isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
 import type { ClusterFacts } from '../cluster/facts.ts';
@@ -8,6 +7,7 @@ import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';
 import { NO_NODE_LEFT } from '../faults/proxmox-ha.ts';
 import { withFate, type Finding } from '../finding.ts';
+import { formatTargets } from '../forecast/effects.ts';
 import { forecastLoss } from '../forecast/forecast.ts';
 import type { Lack } from '../forecast/pacemaker-evidence.ts';
 import type { ResourcePrediction } from '../forecast/pacemaker.ts';
@@ -118,10 +118,11 @@ function reportLostQuorum(subjects: readonly string[]): Finding {
 }
 
 function describeRecovery(workload: Workload, node: string, prediction: ResourcePrediction | undefined): string {
-  if (prediction?.fate === 'promoted') return `If ${node} failed, it would be promoted on ${listed(prediction.to)}.`;
+  if (prediction?.fate === 'promoted')
+    return `If ${node} failed, it would be promoted on ${formatTargets(prediction.to)}.`;
   return prediction === undefined
     ? `If ${node} failed, it would keep running on ${listSome(workload.nodes.filter((own) => own !== node))}.`
-    : `If ${node} failed, it would start on ${listSome(prediction.to)}.`;
+    : `If ${node} failed, it would start on ${formatTargets(prediction.to)}.`;
 }
 
 /** Returns null if a finding already says why the resource would not be recovered. */

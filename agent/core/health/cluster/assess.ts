@@ -2,7 +2,6 @@
  * The one assessment of a cluster: its partitions, nodes, findings and verdict, from the observations of its hosts. The app gives it
  * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
  */
-import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { decidingOn, type Votes } from '../../quorum/failures.ts';
 import { treeVotes } from '../../quorum/tree-votes.ts';
 import { runChecks } from '../checks/run-checks.ts';
@@ -11,6 +10,7 @@ import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
 import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
+import { armedWatchdogOf, mayUseWatchdogs } from '../observation/watchdog.ts';
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import type { Acknowledgement } from '../past-events.ts';
@@ -149,10 +149,14 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
   const { engine, quorum, state } = primary.status;
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
   const proxmox = listProxmoxNodes({ nodes: members });
+  const hasWatchdogs = mayUseWatchdogs(members.flatMap(({ host }) => host?.observation ?? []));
   const portsOf = decidePorts(members, scene.partitions);
   const nodes = members.map((member): NodeFacts => {
     const ports = portsOf.get(member.nodeId) ?? [];
-    return { ...nodeFacts(member, scene, findKilledGuests(member.name, proxmox)), ...(ports.length > 0 && { ports }) };
+    return {
+      ...nodeFacts(member, scene, findKilledGuests(member.name, proxmox), hasWatchdogs),
+      ...(ports.length > 0 && { ports }),
+    };
   });
   // The others have yet to notice that these are gone: their votes still count.
   const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
@@ -218,15 +222,18 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
 const isQDeviceAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
-const hasArmedWatchdog = ({ proxmoxHa, sbd }: Observation): boolean =>
-  valueOf(proxmoxHa)?.isWatchdogArmed === true || isArmed(valueOf(sbd));
-
-function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: KilledGuests | null): NodeFacts {
+function nodeFacts(
+  member: AssessedNode,
+  scene: Scene<Reporter>,
+  killedAtStop: KilledGuests | null,
+  hasWatchdogs: boolean,
+): NodeFacts {
   const { primary } = scene;
   const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
   const part = faults.find(({ id }) => id !== TIMER_STOPPED)?.part;
   const state = stateOf(member, primary);
   const load = host?.isLive === true && host.observation.source === 'agent' ? valueOf(host.observation.load) : null;
+  const watchdog = host && armedWatchdogOf(host.observation);
   const guests = valueOf(primary.observation.agent)?.guestCounts ?? null;
   return {
     nodeId,
@@ -246,7 +253,8 @@ function nodeFacts(member: AssessedNode, scene: Scene<Reporter>, killedAtStop: K
     ...(storeFault !== undefined && { storeFault }),
     ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
     ...(entry?.isWatchdogExpiring === true && host?.isLive === true && { mayBeReset: true }),
-    ...(host !== undefined && hasArmedWatchdog(host.observation) && { isWatchdogArmed: true }),
+    ...(watchdog && { isWatchdogArmed: true }),
+    ...(watchdog === undefined && hasWatchdogs && { isWatchdogUnknown: true }),
     ...(killedAtStop !== null && { killedAtStop }),
     freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
     guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),

@@ -42,6 +42,8 @@ export interface NodeFacts {
   readonly resetsAtMs?: number;
   /** Its watchdog resets it if it loses quorum. */
   readonly isWatchdogArmed?: true;
+  /** Its watchdog could not be read, and the cluster may use watchdogs. */
+  readonly isWatchdogUnknown?: true;
   /** It has no quorum and an armed watchdog, but the app has not seen it lose quorum. */
   readonly mayBeReset?: true;
   /** Bytes; null when unknown. */

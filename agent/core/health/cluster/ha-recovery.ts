@@ -40,10 +40,11 @@ function predictOnNodes(ha: Scene, sid: string, to: readonly string[]): Recovery
   const hindered = listHindered(ha, sid, to);
   if (hindered.length > 0) {
     const where = `${describeHindered(hindered)}, so it would not start`;
+    const others = to.filter((node) => !hindered.some(({ nodes }) => nodes.includes(node)));
+    if (others.length === 0) return { ...stops(`HA would assign it to ${where}.`), hindered };
     // After a failed start HA tries one more of these nodes, which may or may not be a good one.
-    return hindered.flatMap(({ nodes }) => nodes).length === to.length
-      ? { ...stops(`HA would assign it to ${where}.`), hindered }
-      : { ...unknown(`HA may assign it to ${where} there.`), hindered, isAtRisk: true };
+    const reason = `HA may assign it to ${where} there. ${findDoubt(ha, sid, others) ?? ''}`.trim();
+    return { ...unknown(reason), hindered, isAtRisk: true };
   }
   const doubt = findDoubt(ha, sid, to);
   if (doubt !== null) return unknown(doubt);

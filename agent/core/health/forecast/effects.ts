@@ -28,6 +28,8 @@ export interface FailureForecast {
   readonly isQuorate: boolean;
   /** The names of the nodes that their watchdogs reset. */
   readonly resets: readonly string[];
+  /** The same for the nodes whose watchdog could not be read. Missing without any. */
+  readonly possibleResets?: readonly string[];
   readonly effects: readonly Effect[];
   /** The time from the failure until HA starts the workloads that move. Missing when that is unknown. */
   readonly restartsAfter?: Span;
@@ -43,3 +45,7 @@ export const toEffect = ({ fate, name, reason, to, unmanaged }: Effect): Effect 
   ...(reason !== undefined && { reason }),
   ...(unmanaged && { unmanaged }),
 });
+
+/** "pve2 or pve3" */
+export const formatTargets = (to: readonly string[]): string =>
+  to.length > 3 ? `one of ${to.length} nodes` : to.join(' or ');

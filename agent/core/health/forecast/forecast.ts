@@ -112,6 +112,7 @@ export function forecastLoss(scene: Scene, loss: Loss, simulation: Simulation | 
 export const reportForecast = ({ cluster }: Scene, { basis, guests, left, resources }: Forecast): FailureForecast => ({
   isQuorate: left.quorate,
   resets: nameNodes(cluster, left.resets),
+  ...(left.possibleResets.length > 0 && { possibleResets: nameNodes(cluster, left.possibleResets) }),
   effects: [...guests, ...resources].map(toEffect),
   basis,
 });

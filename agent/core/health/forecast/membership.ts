@@ -30,6 +30,8 @@ export interface Remainder extends PartLeft {
   readonly cutOff: readonly number[];
   /** The members that lose quorum with an armed watchdog. */
   readonly resets: readonly number[];
+  /** The members that lose quorum, and whose watchdog could not be read. */
+  readonly possibleResets: readonly number[];
 }
 
 function withoutLostVotes(quorum: Votes, lost: readonly number[] = []): Votes {
@@ -71,6 +73,7 @@ export function forecastMembership(cluster: ClusterFacts, loss: Loss): Remainder
     quorate,
     cutOff: cutOff.map(({ nodeId }) => nodeId),
     resets: withoutQuorum.flatMap(({ isWatchdogArmed, nodeId }) => (isWatchdogArmed ? nodeId : [])),
+    possibleResets: withoutQuorum.flatMap(({ isWatchdogUnknown, nodeId }) => (isWatchdogUnknown ? nodeId : [])),
   };
 }
 

@@ -24,6 +24,7 @@ interface Target {
   readonly workload: Workload;
   /** Our name of the node. */
   readonly name: string;
+  readonly isRemote: boolean;
   readonly observation: Observation | null;
 }
 
@@ -60,8 +61,8 @@ function describeAgent({ name, workload }: Target, kind: Lack['kind'], found: In
 function checkAgent(target: Target, agent: string): Lack | null {
   const kind = agent.startsWith('ocf:') ? 'agent' : 'unit';
   const found = valueOf(target.observation?.resourceSupport)?.agents[agent];
-  // Pacemaker has probed the resource on the node, and would not choose it without the agent. A probe proves nothing about a unit.
-  if (found === undefined && kind === 'agent') return null;
+  // The app cannot ask a remote node. Pacemaker has probed the resource there, which proves the agent but not a unit.
+  if (found === undefined && kind === 'agent' && target.isRemote) return null;
   if (found === undefined) return unread(kind, target, `has ${agent || `the agent of ${target.workload.id}`}`);
   return found.state === 'installed' ? null : describeAgent(target, kind, found);
 }
@@ -164,7 +165,8 @@ export function checkTarget(
   // The agent inside a bundle comes with its image.
   const [container] = withId(status.resources, workload.containers ?? []);
   const agent = (container ?? workload).agent ?? '';
-  const target = { cluster, workload, name: cluster.nameOf(node), observation: cluster.observationOf(node) };
+  const isRemote = status.nodes.some(({ name, nodeId }) => name === node && nodeId === null);
+  const target = { cluster, workload, isRemote, name: cluster.nameOf(node), observation: cluster.observationOf(node) };
   const lacks = [
     checkAgent(target, agent),
     isFloating(agent) ? checkNetwork(target) : null,

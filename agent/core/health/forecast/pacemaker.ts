@@ -13,6 +13,7 @@ import {
   type Workload,
 } from '../pacemaker/workloads.ts';
 import type { Effect } from './effects.ts';
+import { withTies } from './pacemaker-ties.ts';
 import type { Lack, PacemakerEvidence } from './pacemaker-evidence.ts';
 
 export interface PacemakerLoss {
@@ -142,6 +143,13 @@ function checkFencing({ failed }: PacemakerLoss, { fenced }: Transition, evidenc
   return lacks.find(({ isKnown }) => isKnown) ?? lacks[0] ?? null;
 }
 
+/** A sentence, or nothing. The observation of an older release has no scores. */
+function describeTies(predictions: readonly Effect[], { ties }: Transition, spare: readonly string[]): string {
+  if (predictions.some(({ to }) => to.length > 1)) return ' Among nodes with equal scores, Pacemaker may choose any.';
+  const mayTie = ties === undefined && spare.length > 1 && predictions.some(({ to }) => to.length > 0);
+  return mayTie ? ' Among equally suitable nodes, Pacemaker may choose another one.' : '';
+}
+
 export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidence) {
   const { failed, isQuorate, isShutdown, status, transition, workloads } = loss;
   const lost = withGuestNodes(status, [...failed, ...loss.reset]);
@@ -177,7 +185,7 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     if (prediction === null) return null;
     if (prediction.to.length > 0)
       return fencing === null
-        ? checkTargets(prediction, spare, checkTarget)
+        ? prediction
         : hinder(prediction, 'unknown', fencing.reason, { kind: 'fencing', lack: fencing });
     if (!isQuorate && evidence.quorumPolicy !== 'ignore') return { ...prediction, blocker: { kind: 'quorum' } };
     if (fencing !== null && isStuck(workload))
@@ -197,8 +205,7 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     : touched.flatMap((workload) => predict(workload) ?? []);
   const assumed = fencing === null ? transition.fenced : [];
   const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
-  // Pacemaker plans again after each result, and may then break a tie the other way.
-  const hasChoice = spare.length > 1 && predictions.some(({ to }) => to.length > 0);
-  const caveat = hasChoice ? ' Among equally suitable nodes, Pacemaker may choose another one.' : '';
-  return { resources: spreadLacks(predictions, scene), basis: `Predicted by crm_simulate.${assumption}${caveat}` };
+  const checked = withTies(predictions, transition, scene, spare).map((own) => checkTargets(own, spare, checkTarget));
+  const resources = spreadLacks(checked, scene);
+  return { resources, basis: `Predicted by crm_simulate.${assumption}${describeTies(resources, transition, spare)}` };
 }

@@ -18,6 +18,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly localConfigVersion: number | null;
   readonly rejectedConf?: RejectedConf | null;
   readonly hold?: Hold | null;
+  readonly armedWatchdog?: AgentFacts['armedWatchdog'];
   readonly underWay?: string | null;
   readonly isChanging?: boolean;
   readonly joining?: readonly number[];
@@ -47,6 +48,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     diskVersion: report.localConfigVersion,
     ...(report.rejectedConf && { rejectedConf: report.rejectedConf }),
     fileSystem: fileSystemIn(report.fileSystem),
+    ...(report.armedWatchdog && { armedWatchdog: report.armedWatchdog }),
     underWay: report.underWay ?? trial,
     ...(report.isChanging === true && { isChanging: true as const }),
     ...(report.joining !== undefined && { joining: report.joining }),

@@ -108,6 +108,8 @@ export interface PlannedAction {
 export interface Transition {
   readonly actions: readonly PlannedAction[];
   readonly fenced: readonly string[];
+  /** The nodes that score at least as high for a resource as the one that it gets. Missing when the scores were not read. */
+  readonly ties?: readonly { readonly resource: string; readonly nodes: readonly string[] }[];
 }
 
 /** A probe that has answered "not installed" or "invalid parameter". It keeps the resource off the node, and crm_mon lists no failure. */

@@ -1,6 +1,7 @@
 /** The questions by which the checks measure outcomes directly, and the facts that they yield. They change nothing. Pure. */
 import { readTransfers } from '../../conf/datacenter.ts';
 import { GIVEN_UP_S, measureSilence, SILENT_S } from '../../health/cluster/proxmox-node.ts';
+import { storageOf } from '../../health/observation/guest-needs.ts';
 import {
   valueOf,
   type Fact,
@@ -40,6 +41,24 @@ export function haFilesInterval(last: Observation): number {
   const { lrm, manager } = measureSilence(last);
   const oldestS = Math.max(lrm ?? 0, manager ?? 0);
   return countHaGuests(last) === 0 ? SILENT_S : Math.min(SILENT_S, Math.max(8, SILENT_S + 2 - oldestS));
+}
+
+/** A storage that is new has no state until pvestatd has made its next rounds. */
+function statusInterval({ nodeStatus }: Observation): number {
+  const { silentS = null, storages = [] } = valueOf(nodeStatus) ?? {};
+  const isReporting = silentS !== null && silentS < SILENT_S;
+  return isReporting && storages.some(({ isActive }) => isActive === undefined) ? 4 : 20;
+}
+
+/** It reads one file for each HA guest. The files on a storage are tested only once that is active, so they may be due earlier. */
+function tiesInterval(last: Observation): number {
+  const { guestMeans, haTies, nodeStatus } = last;
+  if (countHaGuests(last) === 0) return 600;
+  const active = (valueOf(nodeStatus)?.storages ?? []).flatMap(({ id, isActive }) => (isActive ? id : []));
+  const isOpen = ({ name }: { readonly name: string }): boolean =>
+    valueOf(guestMeans)?.files[name] === undefined && active.includes(storageOf(name));
+  const hasOpenFiles = Object.values(valueOf(haTies) ?? {}).some(({ needs }) => needs?.files.some(isOpen));
+  return Math.min(SLOW_S, (hasOpenFiles ? 8 : 25) + countHaGuests(last) / 2);
 }
 
 /** fail2ban bans an address after five refused logins in ten minutes. */
@@ -116,14 +135,13 @@ export const OUTCOME_QUESTIONS = [
   },
   { name: 'tree-transfers', command: TRANSFERS_SHELL, after: ['pmxcfs', 'services'], everyS: 60, needs: 'pmxcfs' },
   { name: 'ha-rules', command: HA_RULES_SHELL, after: ['pmxcfs', 'services'], everyS: 120, needs: 'pmxcfs' },
-  { name: 'node-status', command: NODE_STATUS_SHELL, after: ['services'], everyS: 20, needs: 'pmxcfs' },
+  { name: 'node-status', command: NODE_STATUS_SHELL, after: ['services'], everyS: statusInterval, needs: 'pmxcfs' },
   {
     ...COSTLY,
     name: 'ha-ties',
     command: HA_TIES_SHELL,
     after: ['pmxcfs'],
-    // It reads one file for each HA guest.
-    everyS: (last: Observation) => (countHaGuests(last) === 0 ? 600 : Math.min(SLOW_S, 25 + countHaGuests(last) / 2)),
+    everyS: tiesInterval,
     needs: 'pmxcfs',
   },
   {
