@@ -6,6 +6,7 @@ import { withFullStop } from '../../core/typography.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
+import type { Scene } from '../../core/health/forecast/forecast.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import type { Node } from '../../node/node.ts';
 import { OlderAgent, Peers, type Connection } from '../../node/peers/peers.ts';
@@ -23,6 +24,7 @@ import type { Action } from '../../core/rolling/steps.ts';
 import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../core/rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
+import { askScene } from './ask-scene.ts';
 import { askStart } from './ask-start.ts';
 import { guestOfFile, type ClusterReport, type NodeLook, type RollingPart } from './node-part.ts';
 
@@ -67,6 +69,8 @@ export class ClusterPorts implements LeaderPorts {
   readonly #parts = new Map<string, Promise<Connection<RollingPart>>>();
   /** The nodes that have answered the last look. */
   #answering: readonly (readonly [string, NodeLook])[] = [];
+  /** It asks the nodes at most once after each look. */
+  #askScene = (): Promise<Scene> => Promise.reject(new Error('The cluster state has not been read yet.'));
 
   /** `heedsLock`: a short-lived caller cannot tell the lock of a living change from one that has expired. */
   constructor(self: Node, { heedsLock }: { readonly heedsLock: boolean }) {
@@ -109,6 +113,8 @@ export class ClusterPorts implements LeaderPorts {
       );
     const [standby, ha] = await Promise.all([readStandby(tree), this.#lookAtHa()]);
     const { facts } = assessReports(good.map(({ look }) => ({ ...withTestedLinks(look.report), standby })));
+    let scene: Promise<Scene> | undefined;
+    this.#askScene = () => (scene ??= askScene(this.#shells(), facts.cluster));
     const guests = await this.#guests();
     return {
       cluster: { ...facts.cluster, underWay: await this.#otherChanges() },
@@ -204,6 +210,7 @@ export class ClusterPorts implements LeaderPorts {
           printed,
           idOf(node),
           new Map(members.flatMap(({ name, nodeId }) => (name === null ? [] : [[nodeId, name]]))),
+          await this.#askScene(),
         );
       }
       default:

@@ -3,14 +3,19 @@ import { listed, listNames } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import { nameStandby, type NodeFacts } from '../health/cluster/facts.ts';
 import { listStoreFaults } from '../health/cluster/store-faults.ts';
-import { countTolerated, forecastMembership, nameNodes, type Remainder } from '../health/forecast/membership.ts';
+import {
+  countTolerated,
+  forecastMembership,
+  forecastRemoval,
+  nameNodes,
+  type Remainder,
+} from '../health/forecast/membership.ts';
 import {
   explainStoreFaults,
   adviseOnStoreFaults,
   describeStoreFaults,
   type StoreFault,
 } from '../health/node/store-fault.ts';
-import { majorityOf } from '../quorum/majority.ts';
 import type { StopFacts } from './facts.ts';
 import { costs, fact, prevents, type StopFinding } from './reasons.ts';
 
@@ -111,18 +116,15 @@ function lackingQDevice({ quorum: { witness }, witnessAway }: StopFacts, staying
 }
 
 /** Counts the votes as if the node had left the cluster, which then expects fewer. */
-export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
-  const others = nodes.filter((one) => one.nodeId !== nodeId);
-  const sum = (some: readonly NodeFacts[]): number => some.reduce((total, { votes }) => total + votes, 0);
-  const present = sum(others.filter(isWorking));
-  const expected = sum(others);
-  const needed = majorityOf(expected);
-  const sentence = `Without ${name}, the cluster would have ${votesWords(present, expected, needed)}.`;
-  const faults = listStoreFaults(others);
-  const storing = sum(others.filter((one) => isWorking(one) && one.storeFault === undefined));
-  if (quorum.quorate && present >= needed && storing < needed) return [preventedByStores(name, faults)];
+export function leavingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): StopFinding[] {
+  const { nodes, quorum } = facts;
+  const after = forecastRemoval(facts, [nodeId]);
+  const votes = votesWords(after.votes, after.quorum.expectedVotes, after.quorum.quorum);
+  const sentence = `Without ${name}, the cluster would have ${votes}.`;
+  if (quorum.quorate && after.lacksStores === true)
+    return [preventedByStores(name, listStoreFaults(nodes.filter((one) => one.nodeId !== nodeId)))];
   // Without quorum this prevents nothing here, because the removal itself then asks the person.
-  return present >= needed || !quorum.quorate
+  return after.quorate || !quorum.quorate
     ? [fact('quorum', sentence)]
     : [prevents('quorum', 'the other nodes would lose quorum', sentence)];
 }

@@ -1,7 +1,6 @@
 /** Asks Pacemaker what it would do if nodes failed, or if they shut down. The forecast reads the answer. Pure. */
 import type { NodeLoss } from '../health/forecast/effects.ts';
 import type { Simulation } from '../health/forecast/forecast.ts';
-import { PRINT_SUMMARY } from './scheduler.ts';
 import { readSimulation, simulationScript } from './simulation.ts';
 
 export function failureScript({ isQuorate, isShutdown, lost }: NodeLoss): string {
@@ -15,7 +14,7 @@ export function failureScript({ isQuorate, isShutdown, lost }: NodeLoss): string
     ...(isShutdown
       ? ['simulate "$@" --save-input "$CIB_file.next" >/dev/null && mv "$CIB_file.next" "$CIB_file" && set --']
       : []),
-    String.raw`printed=$(simulate --run --show-scores "$@") && ${PRINT_SUMMARY} && printf '\f'`,
+    'plan --run "$@"',
   ]);
 }
 

@@ -1,17 +1,19 @@
 /** The one script that asks crm_simulate(8) about a change that has not happened. It works on a copy of the CIB, and changes nothing. Pure. */
 import type { PacemakerStatus } from '../health/observation/observation.ts';
 import type { Transition } from '../health/observation/pacemaker-facts.ts';
-import { CRM_MON, readTransition, withCibCopy } from './scheduler.ts';
+import { CRM_MON, PRINT_SUMMARY, readTransition, withCibCopy } from './scheduler.ts';
 import { readPacemakerStatus } from './status.ts';
 
 /**
- * `report` prints the status of the copy, and `advance` prints the next transition and carries it out. Pacemaker may have other names
+ * `report` prints the status of the copy, `plan` prints the next transition, and `advance` also carries it out.
+ * Pacemaker may have other names
  * for the nodes than corosync.conf, so the other functions take their ids.
  * The attribute set of `standby` has the highest score, so it overrules the others. Deleting it leaves an administrator's standby.
  */
 const STEPS = String.raw`simulate() { timeout -k 1 30 crm_simulate --xml-file "$CIB_file" "$@"; }
 report() { status=$(${CRM_MON}) && printf '%s\n\f' "$status"; }
-advance() { simulate --simulate --save-output "$CIB_file.next" && mv "$CIB_file.next" "$CIB_file" && printf '\f'; }
+plan() { printed=$(simulate --show-scores "$@") && ${PRINT_SUMMARY} && printf '\f'; }
+advance() { plan --simulate --save-output "$CIB_file.next" && mv "$CIB_file.next" "$CIB_file"; }
 names() { printf '%s\n' "$status" | sed -nE "s/.*<node name=\"([^\"]*)\" id=\"($1)\" online=.*/\1/p"; }
 standby() {
   cibadmin --modify --allow-create --scope nodes --xml-text "<node id='$1'><instance_attributes id='forecast-$1' score='INFINITY'>

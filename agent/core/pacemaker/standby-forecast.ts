@@ -1,4 +1,7 @@
 /** Asks Pacemaker what it would do on all nodes when the standby of one begins, and when it ends. Pure. */
+import { forecastLoss, type Scene } from '../health/forecast/forecast.ts';
+import { shutdownOf } from '../health/forecast/membership.ts';
+import type { ResourcePrediction } from '../health/forecast/pacemaker.ts';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
 import type { PlannedAction, Transition } from '../health/observation/pacemaker-facts.ts';
 import { LEAVES, STARTS } from '../health/pacemaker/workloads.ts';
@@ -92,11 +95,28 @@ function listEffects(
   return [...ofResources, ...fenced.map((node): HaEffect => ({ resource: node, when, node, kind: 'fences' }))];
 }
 
-/** `names`: our name of each node by its id, because Pacemaker takes the host's where corosync.conf has none. */
+/** The simulation takes every start for a success, and names only one of several equal nodes. The forecast knows better. */
+function withForecast(effect: HaEffect, predictions: readonly ResourcePrediction[]): HaEffect {
+  const prediction =
+    effect.to === undefined ? undefined : predictions.find(({ workload }) => workload.ids.includes(effect.resource));
+  if (prediction === undefined) return effect;
+  const { blocker, fate, reason = '', to } = prediction;
+  if (blocker?.kind !== 'target')
+    return to.length > 1 && to.includes(effect.to ?? '') ? { ...effect, candidates: to } : effect;
+  return fate === 'stops'
+    ? { ...effect, obstacle: reason }
+    : { ...effect, doubt: { reason, isAtRisk: blocker.lack.isKnown } };
+}
+
+/**
+ * `names`: our name of each node by its id, because Pacemaker takes the host's where corosync.conf has none. `scene`: the present
+ * state, which says what each node has.
+ */
 export function readStandbyForecast(
   printed: string,
   nodeId: number,
   names: ReadonlyMap<number, string>,
+  scene: Scene,
 ): Result<StandbyForecast, string> {
   if (printed.trim() === '') return err('Pacemaker is not running.');
   try {
@@ -111,13 +131,16 @@ export function readStandbyForecast(
     const isLasting = ({ kind, resource }: HaEffect): boolean =>
       (kind === 'stops' && findIn(last, resource)?.nodes.length === 0) ||
       (kind === 'demotes' && findIn(last, resource)?.promotedOn.length === 0);
+    const transition = transitionAt(1);
+    const { resources } = forecastLoss(scene, shutdownOf([nodeId]), { status: first, transition });
     const effects = [
-      ...listEffects([first, transitionAt(1), between], 'begin', own.name),
+      ...listEffects([first, transition, between], 'begin', own.name).map((effect) => withForecast(effect, resources)),
       ...listEffects([between, transitionAt(3), last], 'end', own.name),
     ].map((effect) => ({
       ...effect,
       node: ours(effect.node),
       ...(effect.to !== undefined && { to: ours(effect.to) }),
+      ...(effect.candidates && { candidates: effect.candidates.map(ours) }),
       ...(isLasting(effect) && { isLasting: true }),
     }));
     return ok({ choices: [], effects });

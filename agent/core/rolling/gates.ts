@@ -1,5 +1,6 @@
 /** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
 import { isCausedBy } from '../health/faults/catalogue.ts';
+import { findingText } from '../health/finding.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
 import { nodeIn, type Replies, type SeenCluster } from './facts.ts';
@@ -73,15 +74,16 @@ export function clusterObstacles(seen: SeenCluster): string[] {
 export const isAgainst = ({ id, severity }: StopFinding): boolean => severity !== 'info' || id === 'unknown';
 
 /** The answer of may-stop for the empty node: votes, links and the QDevice. */
-export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', StopFinding[]> {
+export function stopFindings({ cluster }: SeenCluster, name: string) {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };
-  // A node that was drained before the run stays so throughout, and the gates notice if it stops.
-  const findings = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' }).findings.filter(
-    ({ id }) => id !== 'drained',
-  );
+  const { findings } = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' });
   return {
-    against: findings.filter(isAgainst),
+    against: findings.filter((one) => isAgainst(one) && one.id !== 'drained'),
+    // Only the person knows whether a drained node is about to stop, or stays on as a spare.
+    objections: findings.flatMap((one): Fault | [] =>
+      one.id === 'drained' ? { key: one.id, text: findingText(one) } : [],
+    ),
     notes: findings.filter((one) => !isAgainst(one) && one.id !== 'quorum'),
   };
 }

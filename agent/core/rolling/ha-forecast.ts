@@ -1,4 +1,5 @@
 /** Holds all that HA would do during the standby of a node, and turns it into sentences and questions of the plan. Pure. */
+import { formatTargets } from '../health/forecast/effects.ts';
 
 export interface HaEffect {
   readonly resource: string;
@@ -29,6 +30,10 @@ export interface HaEffect {
   readonly isLasting?: boolean;
   /** Why the start that belongs to it would fail, as a sentence. */
   readonly obstacle?: string;
+  /** Why that start may fail, as sentences. `isAtRisk`: a node that HA may choose is known to lack something. */
+  readonly doubt?: { readonly reason: string; readonly isAtRisk: boolean };
+  /** All nodes among which HA chooses, including `to`. */
+  readonly candidates?: readonly string[];
 }
 
 /** HA moves these resources as one, to any of these nodes. Without nodes it moves them nowhere. */
@@ -52,7 +57,8 @@ export function choiceFor({ choices, effects }: StandbyForecast, id: string): Ha
 
 /** `inTurn`: the node in standby. */
 export function effectWords(effect: HaEffect, inTurn: string): string {
-  const { isLasting, isMachine, kind, node, obstacle, resource, to, when } = effect;
+  const { candidates, doubt, isLasting, isMachine, kind, node, obstacle, resource, when } = effect;
+  const to = candidates === undefined ? effect.to : formatTargets(candidates);
   const clauses: Readonly<Record<HaEffect['kind'], string>> = {
     migrates: `migrates ${resource} live from ${node} to ${to}`,
     moves:
@@ -71,11 +77,12 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     fences: `fences ${node}`,
   };
   const lasts = isLasting === true && when === 'begin' ? ' Taking the node out of standby does not undo this.' : '';
-  return `${when === 'end' ? 'When the node leaves standby, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;
+  const risk = obstacle === undefined ? doubt && ` That may fail. ${doubt.reason}` : ` That would fail: ${obstacle}`;
+  return `${when === 'end' ? 'When the node leaves standby, ' : ''}HA ${clauses[kind]}.${lasts}${risk ?? ''}`;
 }
 
 /** An effect is harmless only when this list says so. A service that fails over, and is back at once, counts as harmless. */
-export function isHarmless({ isMachine, kind, node, obstacle, to }: HaEffect, inTurn: string): boolean {
+export function isHarmless({ doubt, isMachine, kind, node, obstacle, to }: HaEffect, inTurn: string): boolean {
   const isOfTurn = node === inTurn || to === inTurn;
   const harmless: Partial<Record<HaEffect['kind'], boolean>> = {
     migrates: true,
@@ -86,7 +93,7 @@ export function isHarmless({ isMachine, kind, node, obstacle, to }: HaEffect, in
     switches: isOfTurn,
     moves: isMachine !== true,
   };
-  return harmless[kind] === true && obstacle === undefined;
+  return harmless[kind] === true && obstacle === undefined && doubt?.isAtRisk !== true;
 }
 
 /** A run takes back all that it stops, and reboots only an empty node. So nobody can agree to these. */

@@ -133,8 +133,12 @@ function waitForCluster(moment: TurnFacts): Step | null {
     return pause(moment, `${turn.node} is no longer a cluster member.`);
   const start = turn.phase === 'check' ? null : startServices(moment);
   if (start !== null) return start;
-  const obstacle = clusterObstacles(seen)[0] ?? stopFindings(seen, turn.node).against[0]?.message;
+  const { against, objections } = stopFindings(seen, turn.node);
+  const obstacle = clusterObstacles(seen)[0] ?? against[0]?.message;
   if (obstacle !== undefined) return waitForGate(moment, obstacle, { topic: 'obstacle' });
+  const open = objections.find(({ key }) => !moment.run.known.includes(key));
+  if (open !== undefined)
+    return waitForGate(moment, open.text, { topic: open.key, faults: [open.key], choices: ['accept'] });
   return compare(moment) ?? waitForFaults(moment, faultsIn(seen));
 }
 

@@ -192,5 +192,10 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts at boot, and is shut down again';
   for (const guest of wouldStartOn(seen, name))
     notes.push(`${guestName(guest)} is stopped and has onboot set. It ${after}.`);
-  return { node: { name, guests, services, haSteps, notes }, stuck, obstacles, objections: gates.objections };
+  return {
+    node: { name, guests, services, haSteps, notes },
+    stuck,
+    obstacles,
+    objections: [...stop.objections, ...gates.objections],
+  };
 }

@@ -4,12 +4,14 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { CRM_MON } from '../../../agent/core/pacemaker/scheduler.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import {
   forecastResources,
   removalScript,
   unknownForecast,
 } from '../../../electron/host/drivers/pacemaker/membership/resource-forecast.ts';
+import { sceneOf } from '../../unit/health/pacemaker-answers.ts';
 
 const skip = !existsSync('/usr/sbin/crm_simulate')
   ? 'needs pacemaker-cli-utils'
@@ -35,19 +37,36 @@ describe('the forecast of a removal', { skip }, () => {
   after(() => rmSync(folder, { recursive: true }));
 
   /** `prelude` changes the running cluster, or the tools. */
-  async function forecast(state: 'member' | 'absent', prelude = '') {
+  async function forecast(state: 'member' | 'absent', prelude = '', answers: Record<string, string> = {}) {
     const [head = ''] = (await shell('cibadmin --empty')).split('>');
     writeFileSync(file, `${head} have-quorum="1" dc-uuid="1">${CONFIGURATION}<status>${STATUS}</status></cib>`);
     await shell(`crm_simulate -x ${file} -S -O ${file}.next && mv ${file}.next ${file}`);
-    return forecastResources(await shell(`${prelude}\n${removalScript([3])}`), [{ nodeId: 3, name: 'hp3', state }]);
+    const scene = sceneOf(await shell(CRM_MON), answers);
+    return forecastResources(
+      await shell(`${prelude}\n${removalScript([3])}`),
+      [{ nodeId: 3, name: 'hp3', state }],
+      scene,
+    );
   }
 
   const KILL_NODE = `cibadmin --modify --scope status --xml-text '<node_state id="3" in_ccm="false" crmd="offline" join="down"/>'`;
 
   test('names the resources that move, but no fence device and no clone', async () => {
-    const { confirmations, moves } = await forecast('member');
+    const { checks, confirmations, moves } = await forecast('member');
     assert.match(moves.join('|'), /^Pacemaker moves ip and web from hp3 to hp2\.[^|]*$/);
-    assert.deepEqual(confirmations, []);
+    assert.deepEqual([confirmations, checks.map(({ state }) => state)], [[], ['pass']]);
+  });
+
+  test('promises no move to a node that lacks the agent, or has not said whether it has it', async () => {
+    const missing = { 'resource-support': 'script ocf:pacemaker:Dummy /Dummy missing\nunits\n' };
+    const { checks, confirmations, moves } = await forecast('member', '', missing);
+    assert.match(
+      checks[0]?.detail ?? '',
+      /^No remaining node can run ip and web\. db2 does not have the resource agent/,
+    );
+    assert.deepEqual([moves, confirmations.map(({ id }) => id)], [[], ['stop-ip-web']]);
+    const unread = await forecast('member', '', { 'resource-support': '' });
+    assert.match(unread.checks[0]?.detail ?? '', /^ip and web may not start on another node\. It is unknown/);
   });
 
   test('asks whether an unfenced node is off, also with the options of Pacemaker 2.0', async () => {

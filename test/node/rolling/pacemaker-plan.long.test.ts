@@ -7,6 +7,8 @@ import { after, describe, test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../agent/core/pacemaker/standby-forecast.ts';
 import { failureScript } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { CRM_MON } from '../../../agent/core/pacemaker/scheduler.ts';
+import { sceneOf } from '../../unit/health/pacemaker-answers.ts';
 import { readEffects, shutdownOfNode } from '../../unit/health/simulated-loss.ts';
 import { ok } from '../../../agent/core/result.ts';
 import type { Question } from '../../../agent/core/rolling/facts.ts';
@@ -73,7 +75,8 @@ describe(
       await shell(`crm_simulate -x ${file} -S -O ${file}.next && mv ${file}.next ${file}`);
     }
 
-    async function plan(request: Partial<RollingRequest> = {}) {
+    async function plan(request: Partial<RollingRequest> = {}, answers: Record<string, string> = {}) {
+      const scene = sceneOf(await shell(CRM_MON), answers);
       const world = new World({ nodes: 2, hasHa: true });
       const before = readFileSync(file, 'utf8');
       const resources = [...before.matchAll(/<primitive id="([^"]+)"/g)].map(([, id = '']) => id);
@@ -83,7 +86,7 @@ describe(
       const ask = async (question: Question) => {
         if (question.kind !== 'forecast') return world.ask(question);
         const printed = await shell(standbyForecastScript(idOf(question.node), question.after.map(idOf)));
-        return readStandbyForecast(printed, idOf(question.node), names);
+        return readStandbyForecast(printed, idOf(question.node), names, scene);
       };
       const made = await makePlan({ look: async () => world.look(), ask }, { ...REQUEST, nodes: ['pve1'], ...request });
       assert.deepEqual([made.obstacles, readFileSync(file, 'utf8')], [[], before]);
@@ -112,6 +115,17 @@ describe(
       assert.deepEqual(await withoutPve1(), ['db demoted']);
     });
 
+    test('a service does not move to a node that lacks its agent, and the plan says when that is unknown', async () => {
+      await form({ resources: primitive('web', 'apache'), constraints: likes('web', 'host1') });
+      assert.equal((await plan()).steps[0], 'HA stops web on pve1, and starts it on pve2.');
+      const lacking = await plan({}, { 'resource-support': 'script ocf:heartbeat:apache /apache missing\nunits\n' });
+      assert.deepEqual([lacking.isPossible, lacking.questions], [false, ['web pve1: skip-node']]);
+      assert.match(lacking.steps[0] ?? '', /That would fail: db2 does not have the resource agent/);
+      const unread = await plan({}, { 'resource-support': '' });
+      assert.deepEqual(unread.questions, []);
+      assert.match(unread.steps[0] ?? '', /That may fail\. It is unknown whether db2 has ocf:heartbeat:apache/);
+    });
+
     test('a machine that makes room on the other node is a question', async () => {
       const sized = (priority: number): string =>
         meta({ 'allow-migrate': 'true', priority }) + pairs('utilization', { memory: 6 });
@@ -133,7 +147,7 @@ describe(
     });
 
     test('a machine without allow-migrate is rebooted, also in the next turn, and an address just moves', async () => {
-      const resources = machine('vm1') + primitive('address', 'IPaddr2');
+      const resources = machine('vm1') + primitive('address', 'Dummy');
       await form({ resources, constraints: likes('vm1', 'host1', 1) + likes('address', 'host1', 1), stickiness: 100 });
       const { questions, steps } = await plan({ nodes: ['pve1', 'pve2'] });
       assert.deepEqual(questions, ['vm1 pve1: shut-down skip-node', 'vm1 pve2: shut-down skip-node']);
@@ -200,9 +214,10 @@ describe(
       crm_simulate -x ${file} -S -O ${file}.next && mv ${file}.next ${file}`);
       assert.deepEqual((await plan()).steps, []);
       const printed = await shell(standbyForecastScript(1, []));
-      assert.deepEqual(readStandbyForecast(printed, 1, new Map()), ok({ choices: [], effects: [] }));
-      assert.equal(readStandbyForecast(printed.replace(/\f[^]*/, '\ffailed'), 1, new Map()).ok, false);
-      assert.equal(readStandbyForecast(await shell(standbyForecastScript(7, [])), 7, new Map()).ok, false);
+      const scene = sceneOf(await shell(CRM_MON));
+      assert.deepEqual(readStandbyForecast(printed, 1, new Map(), scene), ok({ choices: [], effects: [] }));
+      assert.equal(readStandbyForecast(printed.replace(/\f[^]*/, '\ffailed'), 1, new Map(), scene).ok, false);
+      assert.equal(readStandbyForecast(await shell(standbyForecastScript(7, [])), 7, new Map(), scene).ok, false);
     });
   },
 );

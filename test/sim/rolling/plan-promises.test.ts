@@ -29,6 +29,18 @@ test('no choice stops a guest that would not start again', async () => {
   }
 });
 
+test('a drained node that the quorum depends on is an objection, also when it is drained after the plan', async () => {
+  const world = new World({ nodes: 3, hasHa: true });
+  const sim = await SimulatedRun.begin(world, FIRST);
+  world.node('pve3').inStandby = true;
+  const { isPossible, objections } = await planOf(world, FIRST);
+  assert.deepEqual([isPossible, objections?.map(({ key }) => key)], [false, ['drained']]);
+  assert.ok((await planOf(world, { ...FIRST, accepts: ['drained'] })).isPossible);
+  assert.match((await sim.lead()).pause?.reason ?? '', /pve3 is in standby\. If it stops while pve1 is off/);
+  assert.equal(world.node('pve1').reboots, 0);
+  assert.equal((await sim.resume({ accepts: true })).outcome?.kind, 'done');
+});
+
 test('a machine that migrates live may go, with a word on its way home', async () => {
   const world = new World({ nodes: 2 });
   world.add(100, 'pve1', { cannotStart: GONE });

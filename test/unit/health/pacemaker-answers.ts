@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assessCluster, type Assessment } from '../../../agent/core/health/cluster/assess.ts';
 import type { CheckId } from '../../../agent/core/health/finding.ts';
+import { describeScene, type Scene } from '../../../agent/core/health/forecast/forecast.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 
 /** The nodes were recorded as hp1 to hp3, and get the names of the cluster "payroll". */
@@ -37,3 +38,7 @@ export function answerOf({ verdict }: Assessment, check: CheckId, subject: strin
   const { answer = 'none', message = '' } = results.find(({ subjects }) => subjects.includes(subject)) ?? {};
   return `${answer}: ${message}`;
 }
+
+/** The scene of a cluster with this output of crm_mon, whose nodes have all OCF agents unless `more` says otherwise. */
+export const sceneOf = (monitor: string, more: Readonly<Record<string, string>> = {}): Scene =>
+  describeScene(assessAnswers({ monitor, ...more }).facts);

@@ -1,5 +1,6 @@
 /** The first step of the forecast: who keeps quorum after a loss, and who is reset. It needs only the facts that the page has. Pure. */
 import { survivableFailures, type Votes } from '../../quorum/failures.ts';
+import { majorityOf } from '../../quorum/majority.ts';
 import { partAfter, type PartLeft } from '../../quorum/part-after.ts';
 import type { ClusterFacts, NodeFacts } from '../cluster/facts.ts';
 
@@ -75,6 +76,22 @@ export function forecastMembership(cluster: ClusterFacts, loss: Loss): Remainder
     resets: withoutQuorum.flatMap(({ isWatchdogArmed, nodeId }) => (isWatchdogArmed ? nodeId : [])),
     possibleResets: withoutQuorum.flatMap(({ isWatchdogUnknown, nodeId }) => (isWatchdogUnknown ? nodeId : [])),
   };
+}
+
+/** A removal also lowers the expected votes. It counts on no QDevice and no tie-breaker, because it may change their settings. */
+export function forecastRemoval(
+  cluster: ClusterFacts,
+  nodeIds: readonly number[],
+): Remainder & { readonly quorum: Votes } {
+  const rest = { ...cluster, nodes: cluster.nodes.filter(({ nodeId }) => !nodeIds.includes(nodeId)) };
+  const [expectedVotes = 0, totalVotes = 0] = [rest.nodes, listMembers(rest)].map((nodes) =>
+    nodes.reduce((sum, { votes }) => sum + votes, 0),
+  );
+  const { notStoring } = cluster.quorum;
+  const needed = majorityOf(expectedVotes);
+  const votes = { expectedVotes, totalVotes, quorum: needed, quorate: totalVotes >= needed, flags: [] };
+  const quorum = { ...votes, ...(notStoring && { notStoring }) };
+  return { ...forecastMembership({ ...rest, quorum }, { nodeIds: [] }), quorum };
 }
 
 /** The members whose failure alone would end the quorum, each with what follows from it. */

@@ -1,5 +1,6 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
 import { counted } from '../../../../agent/core/counted.ts';
+import { describeScene } from '../../../../agent/core/health/forecast/forecast.ts';
 import { textOf } from '../../../../agent/core/tool-output/sections.ts';
 import { withMachineObstacles } from '../../../../agent/core/pacemaker/machine-files.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../../agent/core/pacemaker/standby-forecast.ts';
@@ -8,6 +9,7 @@ import { type SeenNode } from '../../../../agent/core/rolling/facts.ts';
 import { withFullStop } from '../../../../agent/core/typography.ts';
 import type { HaView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { assessFacts } from '../../read-host/ask-forecast.ts';
 import { askMembers } from '../../read-host/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import type { Workloads } from '../adopted/rolling/edge.ts';
@@ -91,7 +93,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
     const names = new Map(members.map((one) => [one.nodeId, one.name]));
     const connected = membersOf(fleet, clusterId);
     const forecast = await askMembers(connected, standbyForecastScript(nodeId, earlier), (printed) => {
-      const read = readStandbyForecast(printed, nodeId, names);
+      const read = readStandbyForecast(printed, nodeId, names, describeScene(assessFacts(fleet.observed(clusterId))));
       if (!read.ok) throw new Error(read.error);
       return read.value;
     });

@@ -1,4 +1,5 @@
 /** The checks and steps that every removal from a Pacemaker or plain Corosync cluster has, whichever tool removes the node. */
+import { describeScene } from '../../../../../agent/core/health/forecast/forecast.ts';
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
@@ -22,6 +23,7 @@ import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
+import { assessFacts } from '../../../read-host/ask-forecast.ts';
 import { forecastResources, removalScript, unknownForecast } from './resource-forecast.ts';
 import { checkTieBreaker, findClusterSbd } from './sbd-checks.ts';
 import { queryCib } from './standby-steps.ts';
@@ -80,7 +82,7 @@ export async function prepareRemovalGuards(
   const cib = pacemaker === null ? null : await queryCib(pacemaker);
   const forecast = await pacemaker
     ?.shell(removalScript(ids), SIMULATE_MS)
-    .then((output) => forecastResources(output, leaving))
+    .then((output) => forecastResources(output, leaving, describeScene(assessFacts(fleet.observed(clusterId)))))
     .catch((error: unknown) => unknownForecast(messageOf(error).slice(0, 200), leaving));
   const clusterSbd = findClusterSbd(survey.nodes.map(({ facts }) => valueOf(facts.observation.sbd)));
   // Dropping a dead node from the list makes the cluster no more fragile than it is, but pcs refuses that too.

@@ -1,8 +1,10 @@
 /** Predicts which resources a removal would move or stop. Pure. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import type { PacemakerStatus } from '../../../../../agent/core/health/observation/observation.ts';
+import { formatTargets, type Effect } from '../../../../../agent/core/health/forecast/effects.ts';
+import { forecastLoss, type Scene } from '../../../../../agent/core/health/forecast/forecast.ts';
+import { shutdownOf } from '../../../../../agent/core/health/forecast/membership.ts';
+import type { ResourcePrediction } from '../../../../../agent/core/health/forecast/pacemaker.ts';
 import { readSimulation, simulationScript } from '../../../../../agent/core/pacemaker/simulation.ts';
-import { listPossibleNodes } from '../../../../../agent/core/pacemaker/status.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 
 interface Leaving {
@@ -40,56 +42,60 @@ export const unknownForecast = (reason: string, leaving: readonly Leaving[]): Re
   accepted: [],
 });
 
-/** Reports the present status, the status once the scheduler is done, and the status with these nodes in standby. */
+/** Reports the present status, the status once the scheduler is done, and the transition with these nodes in standby. */
 export const removalScript = (nodeIds: readonly number[]): string =>
   simulationScript([
     'report && advance >/dev/null && report',
     // Pacemaker does not know a node that has never joined.
     ...nodeIds.map((id) => `{ standby ${id} || :; }`),
-    'advance >/dev/null && report',
+    'plan --run',
   ]);
 
-const withPossibleNodes = (status: PacemakerStatus): PacemakerStatus => ({
-  ...status,
-  resources: status.resources.map((resource) => ({ ...resource, nodes: listPossibleNodes(resource) })),
-});
-
-const placesOf = ({ resources }: PacemakerStatus, wanted: string, role: 'nodes' | 'promotedOn'): readonly string[] =>
-  resources.find(({ id }) => id === wanted)?.[role] ?? [];
-
-/** Fence devices are left out, because they work wherever they run. */
-function describeMoves(now: PacemakerStatus, then: PacemakerStatus): string[] {
-  const moves = now.resources.flatMap(({ id, ...before }) =>
-    (['nodes', 'promotedOn'] as const).flatMap((role) => {
-      const after = placesOf(then, id, role);
-      const from = before[role].filter((node) => !after.includes(node));
-      const to = after.filter((node) => !before[role].includes(node));
-      if (from.length === 0 || to.length === 0 || before.isFenceDevice) return [];
-      return {
-        subject: role === 'nodes' ? id : `the promoted role of ${id}`,
-        route: `from ${listed(from)} to ${listed(to)}`,
-      };
-    }),
-  );
+function describeMoves(predictions: readonly ResourcePrediction[], leaving: readonly string[]): string[] {
+  const moves = predictions.flatMap(({ fate, name, to, workload }) => {
+    const held = fate === 'promoted' ? workload.promotedOn : workload.nodes;
+    const from = held.some((node) => leaving.includes(node)) ? held.filter((node) => leaving.includes(node)) : held;
+    if ((fate !== 'moves' && fate !== 'promoted') || from.length === 0) return [];
+    return {
+      subject: fate === 'moves' ? name : `the promoted role of ${name}`,
+      route: `from ${listed(from)} to ${formatTargets(to)}`,
+    };
+  });
   return [...Map.groupBy(moves, ({ route }) => route)].map(
     ([route, group]) =>
       `Pacemaker moves ${listed(group.map(({ subject }) => subject))} ${route}. The move interrupts the service, unless it is a live migration.`,
   );
 }
 
+/** Sentences. `lost`: in words. */
+function describeRisks(lost: readonly string[], predictions: readonly ResourcePrediction[]): string {
+  const explain = (some: readonly ResourcePrediction[]): string =>
+    [...new Set(some.flatMap(({ blocker }) => (blocker?.kind === 'target' ? blocker.lack.reason : [])))].join(' ');
+  const { stops = [], unknown = [] } = Object.groupBy(predictions, ({ fate }) => fate);
+  return [
+    lost.length > 0 &&
+      `No remaining node can run ${listed(lost)}. ${explain(stops) || 'Check the constraints and the nodes in standby.'}`,
+    unknown.length > 0 &&
+      `${listed(unknown.map(({ name }) => name))} may not start on another node. ${explain(unknown)}`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
 /** `output`: that of `removalScript`. Throws when it cannot be read. */
-export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
-  const { statusAt } = readSimulation(output);
+export function forecastResources(output: string, leaving: readonly Leaving[], scene: Scene): ResourceForecast {
+  const { statusAt, transitionAt } = readSimulation(output);
   const present = statusAt(0);
-  const now = withPossibleNodes(statusAt(1));
-  const then = withPossibleNodes(statusAt(2));
-  const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
-    now.resources.flatMap(({ id, [role]: nodes }) =>
-      nodes.length > 0 && placesOf(then, id, role).length === 0 ? id : [],
+  const simulation = { status: statusAt(1), transition: transitionAt(2) };
+  const loss = shutdownOf(leaving.map(({ nodeId }) => nodeId));
+  const predictions = forecastLoss(scene, loss, simulation).resources.filter((own) => own.unmanaged === undefined);
+  const idsOf = (wanted: Effect['fate']): string[] =>
+    predictions.flatMap(({ fate, workload }) =>
+      fate === wanted ? (workload.containers ? workload.ids : workload.id) : [],
     );
-  const stopped = findLost('nodes');
-  const demoted = findLost('promotedOn').filter((id) => !stopped.includes(id));
+  const [stopped, demoted] = [idsOf('stops'), idsOf('demoted')];
   const lost = [...stopped, ...demoted.map((id) => `the promoted role of ${id}`)];
+  const risks = describeRisks(lost, predictions);
   const entries = present.nodes.filter((node) => leaving.some(({ nodeId }) => node.nodeId === nodeId));
   const unclean = entries.flatMap(({ name, state }) => (state === 'unclean' ? name : []));
   const names = entries.map(({ name }) => name);
@@ -97,13 +103,9 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
     !isFenceDevice && unmanagedOn.some((node) => names.includes(node)) ? id : [],
   );
   const checks: Check[] = [
-    lost.length === 0
+    risks === ''
       ? { ...RESOURCES, state: 'pass', detail: 'The remaining nodes can run all resources that are running now.' }
-      : {
-          ...RESOURCES,
-          state: 'warn',
-          detail: `No remaining node can run ${listed(lost)}. Check the constraints and the nodes in standby.`,
-        },
+      : { ...RESOURCES, state: 'warn', detail: risks },
   ];
   if (unmanaged.length > 0) {
     const detail = `Pacemaker is not managing ${listed(unmanaged)}, and would not stop resources on ${listed(names)}. Those resources could then run on two nodes at once. End maintenance mode, or manage the resources again.`;
@@ -122,7 +124,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
           ]),
       ...unclean.map((name) => confirmOff(name, 'has not')),
     ],
-    moves: describeMoves(now, then),
+    moves: describeMoves(predictions, names),
     accepted: [...stopped.map((id) => `resource:${id}`), ...[...stopped, ...demoted].map((id) => `promoted:${id}`)],
   };
 }
