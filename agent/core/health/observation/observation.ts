@@ -2,7 +2,7 @@
  * The known facts about one host, as plain JSON without secrets. agent/core/read-host/observation collects it with a shell, and
  * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
-import type { ArmedWatchdog } from '../cluster/facts.ts';
+import type { ArmedWatchdog } from '../../conf/facts.ts';
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';

@@ -1,7 +1,7 @@
 /** Says whether a watchdog resets a host that loses quorum. Pure. */
 import { PROXMOX_WATCHDOG } from '../../conf/watchdogs/proxmox-limits.ts';
 import { watchdogOfSbd } from '../../conf/watchdogs/self-fencing.ts';
-import type { ArmedWatchdog } from '../cluster/facts.ts';
+import type { ArmedWatchdog } from '../../conf/facts.ts';
 import { valueOf, type Observation } from './observation.ts';
 
 /** Null where none is armed, and undefined when that could not be read. */
