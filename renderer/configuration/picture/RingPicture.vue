@@ -118,11 +118,13 @@ function assignNics(): void {
   carryOut({ kind: 'new-address', subject: { kind: 'new-link' } });
 }
 
+const refuse = (why: string): void => void useToasts().show('bad', 'Nothing was changed', why, 'diagram');
+
 async function perform(gesture: Gesture): Promise<void> {
-  if (props.syntaxError !== null) return emit('reveal', props.syntaxError.line);
+  if (props.syntaxError !== null) return refuse(`Fix the syntax error in line ${props.syntaxError.line} first.`);
   scenario.value = null;
   const planned = plan(gesture);
-  if (!planned.ok) return useToasts().show('bad', 'Nothing was changed', planned.error, 'diagram');
+  if (!planned.ok) return refuse(planned.error);
   useToasts().withdraw('diagram');
   const effect = planned.value;
   if (effect.kind !== 'edit') {
@@ -141,8 +143,8 @@ async function perform(gesture: Gesture): Promise<void> {
 }
 
 function pick(key: string, event?: MouseEvent): void {
-  if (props.syntaxError !== null) return emit('reveal', props.syntaxError.line);
-  if (findPart(key) === null) return;
+  // The focus must stay in the diagram. In the text, a Delete that is meant for the node would remove a character.
+  if (props.syntaxError !== null || findPart(key) === null) return;
   if (scenario.value !== null) return void (key !== 'quorum' && toggleFailure(key));
   select(key);
   const field = findFieldName(event?.target ?? null);

@@ -166,6 +166,12 @@ test('while the text does not parse, the ring keeps its last state and says so',
   assert.equal(await at('problems').getByRole('listitem').count(), 1);
   await look('stale');
   await card('pve2').press('+');
+  const lines = page.locator('.monaco-editor .view-lines').first();
+  const broken = await lines.innerText();
+  await card('pve2').click();
+  await page.keyboard.press('Delete');
+  assert.equal(await page.locator('.monaco-editor :focus').count(), 0);
+  assert.equal(await lines.innerText(), broken);
   await at('problems').locator('.fix').click();
   await at('ring-stale').waitFor({ state: 'detached' });
   await says('draft-quorum', /4 votes\s*3 needed/);
