@@ -19,7 +19,7 @@ const FOR_LOGS = {
 const FOR_STATUS = {
   title: 'Review pasted status output',
   description:
-    'Paste the output of pvecm status, corosync-quorumtool or corosync-cfgtool from one or more nodes, and corosync.conf if you have it.',
+    'Paste the output of pvecm status, ha-manager status, pcs status, crm_mon, corosync-quorumtool or corosync-cfgtool from one or more nodes, and corosync.conf if you have it.',
   label: 'Status output',
   action: 'Review',
 };

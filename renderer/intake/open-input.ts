@@ -29,7 +29,7 @@ export const intake = shallowRef<IntakeState | null>(null);
 
 const PASTED = 'pasted text';
 const READABLE =
-  'Ringmaster opens a corosync.conf, captures, logs, a pvereport, an sos report, a crm report, and the output of pvecm status, corosync-quorumtool or corosync-cfgtool.';
+  'Ringmaster opens a corosync.conf, captures, logs, a pvereport, an sos report, a crm report, and the output of pvecm status, ha-manager status, pcs status, crm_mon, corosync-quorumtool or corosync-cfgtool.';
 const MAX_TABS = 8;
 /** Most files open at once, and a dialog would only flash. */
 const PROGRESS_AFTER_MS = 500;

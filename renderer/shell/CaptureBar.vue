@@ -28,13 +28,16 @@ const missing = computed(
   () => fleet.cluster?.members.flatMap(({ hostId, name }) => (hostId === null ? name : [])) ?? [],
 );
 const partial = computed(() => fleet.capture?.partial);
+/** A pvereport has about fifty sections without a reader. */
+const isBrief = computed(() => (partial.value?.notes.join(' ').length ?? 0) <= 160);
+const showsNotes = ref(false);
 const remarks = computed(() => {
   if (partial.value !== undefined) {
-    const { date, hasConf, notes, sources } = partial.value;
+    const { date, hasConf, sources } = partial.value;
     return [
       `From ${listed(sources)}${date === null ? '' : ` of ${date}`}${hasConf ? '' : ', without corosync.conf'}.`,
       'What it lacks is unknown, and it offers no repair.',
-      ...notes,
+      ...(isBrief.value ? partial.value.notes : []),
     ].join(' ');
   }
   const spreadMs = fleet.capture === null ? 0 : fleet.capture.lastMs - fleet.capture.firstMs;
@@ -90,6 +93,7 @@ const hasLogs = computed(() => dropped.value?.captureId === fleet.capture?.id &&
       <span v-else class="muted">{{ remarks }}</span>
     </p>
     <Button v-if="hasLogs" size="s" @click="goTo({ screen: 'timeline', rest: 'files' })">Show its logs</Button>
+    <Button v-if="!isBrief" size="s" @click="showsNotes = true">Unused parts…</Button>
     <Menu v-if="partial" :entries="() => listAdditions(fleet.capture?.id ?? '')">
       <Button size="s" data-testid="add-to-capture">Add…</Button>
     </Menu>
@@ -97,6 +101,12 @@ const hasLogs = computed(() => dropped.value?.captureId === fleet.capture?.id &&
     <Button size="s" data-testid="close-capture" @click="edits.length > 0 ? (isAsking = true) : close(fleet.capture.id)"
       >Close capture</Button
     >
+    <Dialog v-if="showsNotes" title="Unused parts" :width="640" data-testid="capture-notes" @close="showsNotes = false">
+      <p v-for="note in partial?.notes" :key="note" class="note">{{ note }}</p>
+      <template #actions>
+        <Button @click="showsNotes = false">Close</Button>
+      </template>
+    </Dialog>
     <Dialog v-if="isAsking" title="Close the capture?" data-testid="close-capture-dialog" @close="isAsking = false">
       <p>Your edit of corosync.conf is discarded with the capture. Save it as a file if you still need it.</p>
       <template #actions>
@@ -116,6 +126,10 @@ const hasLogs = computed(() => dropped.value?.captureId === fleet.capture?.id &&
   padding: 6px var(--gap-6);
   border-bottom: 1px solid var(--accent-line);
   background: var(--accent-soft);
+}
+
+.note + .note {
+  margin-top: var(--gap-3);
 }
 
 .altered {

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Unlink } from '@lucide/vue';
 import { computed } from 'vue';
+import { isStandInId } from '../../agent/core/health/observation/partial-facts.ts';
 import { toSentence } from '../../agent/core/typography.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { useNow } from '../design/environment.ts';
@@ -125,7 +126,10 @@ const report = computed(() => fleet.reportOf(member.hostId));
     <dt>Config version</dt>
     <dd>{{ versions }}</dd>
     <dt>Node ID</dt>
-    <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">, {{ count(member.votes, 'vote') }}</template></dd>
+    <dd v-if="cluster.facts.isPartial && isStandInId(member.nodeId)">unknown</dd>
+    <dd v-else>
+      {{ member.nodeId }}<template v-if="member.votes !== 1">, {{ count(member.votes, 'vote') }}</template>
+    </dd>
     <template v-if="!cluster.facts.isPartial && (host === null || host.host.name !== member.name || !isConnected)">
       <dt>Host</dt>
       <dd v-if="host !== null">{{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span></dd>

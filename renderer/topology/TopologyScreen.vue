@@ -122,7 +122,7 @@ const subtitle = computed(() => {
   const links = linksOf(shown).length;
   const engine = softwareWords(shown);
   const parts = [
-    `${count(shown.members.length, shown.facts.unnamedVotes === undefined ? 'node' : 'known node')}${links > 1 ? ` on ${links} links` : ''}`,
+    `${count(shown.members.length, shown.facts.unnamedVotes === undefined && !shown.facts.lacksVotes ? 'node' : 'known node')}${links > 1 ? ` on ${links} links` : ''}`,
     engine,
     ...(shown.configVersion === 0 ? [] : [`config version ${shown.configVersion}`]),
   ];

@@ -186,10 +186,13 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
   const note = faults.length === 0 ? null : `${listNames(faults)} cannot store changes to /etc/pve.`;
   const isWhole = members.every(({ status }) => !status.isOut);
   const text = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
+  if (cluster.facts.lacksVotes) return [];
   // A partial capture may lack links, and never shows whether HA would recover anything.
   if (cluster.facts.isPartial)
     return [
-      survives === 0 ? { text, answer: 'no' } : { text, answer: 'quorum only', note: 'The state of HA is unknown.' },
+      survives === 0
+        ? { text, answer: 'no' }
+        : { text, answer: 'quorum only', note: 'The files do not show whether HA would recover.' },
     ];
   return [
     survives > 0 && haGaps.length > 0

@@ -33,6 +33,7 @@ export function clusterTone(cluster: ClusterView): Tone {
   const { quorum, reportedBy, engineState } = cluster;
   if (reportedBy === null || engineState.kind === 'down' || hasFinding(cluster, 'state-unknown')) return 'quiet';
   if (isSplitBrain(cluster) || !quorum.quorate) return 'bad';
+  if (cluster.facts.lacksVotes) return cluster.facts.lacksQuorumState ? 'quiet' : 'good';
   return quorum.quorum > 0 && !hasFinding(cluster, 'forced-quorum') ? 'good' : 'warn';
 }
 
@@ -44,7 +45,8 @@ export function quorumWords(cluster: ClusterView): string {
   if (engineState.kind === 'down') return 'Engine down';
   if (engineState.kind === 'forming') return 'Forming membership';
   if (engineState.kind === 'outdated') return 'Waiting for a newer corosync.conf';
-  if (quorum.quorum === 0) return 'No quorum provider';
+  if (cluster.facts.lacksQuorumState) return 'Unknown';
+  if (quorum.quorum === 0 && !cluster.facts.lacksVotes) return 'No quorum provider';
   if (cluster.facts.writeFault !== undefined) return 'Cannot store writes';
   return !quorum.quorate ? 'No quorum' : hasFinding(cluster, 'forced-quorum') ? 'Forced quorum' : 'Quorate';
 }
@@ -53,9 +55,11 @@ export function quorumWords(cluster: ClusterView): string {
 export const NO_VOTES = 'No votes are counted';
 
 /** `3 of 3 votes, 2 needed`. */
-export const votesWords = ({ quorum }: ClusterView): string =>
+export const votesWords = ({ facts, quorum }: ClusterView): string =>
   quorum.quorum === 0
-    ? NO_VOTES
+    ? facts.isPartial
+      ? 'The votes are unknown'
+      : NO_VOTES
     : `${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}, ${quorum.quorum} needed`;
 
 /** Why the files of the cluster cannot be changed now; null when they can, or when it is unknown. */

@@ -58,6 +58,16 @@ function joinAbsences(causes: readonly Finding[]): readonly Finding[] {
 const withoutGuess = (found: Finding): readonly Finding[] =>
   found.isFromNode && found.fault === 'no-quorum' && found.effects?.some(isAbsence) ? found.effects : [found];
 
+/** A partial capture always asks for more output. Each fault that it shows comes first, and a lost quorum after what may have caused it. */
+export function putRequestsLast(causes: readonly Finding[]): Finding[] {
+  const lacksQuorum = causes.some(({ fault }) => fault === 'no-quorum');
+  const placeOf = ({ check, fault, impact, severity }: Finding): number => {
+    if (severity === 'info' || impact === 'unknown') return severity === 'info' ? 4 : 3;
+    return fault === 'no-quorum' ? 1 : lacksQuorum && check === 'quorum' ? 0 : 2;
+  };
+  return causes.toSorted((a, b) => placeOf(a) - placeOf(b));
+}
+
 /** A fix that runs against a clock comes first, and then the most harmful cause. */
 export function listCauses(findings: readonly Finding[]): Finding[] {
   // The top of every page names the nodes that are not connected.

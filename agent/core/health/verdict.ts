@@ -2,7 +2,7 @@
  * The verdict on a cluster, from its six checks. The sidebar, the alarm, the tray, the HA page, the failure tolerance, may-stop and
  * `pvecm status` all derive from it, so that they cannot disagree. Pure.
  */
-import { listCauses } from './causes.ts';
+import { listCauses, putRequestsLast } from './causes.ts';
 import { buildChecks, listFindings, type Check } from './checks/answers.ts';
 import { rateMembership, type Membership } from './checks/membership.ts';
 import { listUnverified } from './checks/unverified.ts';
@@ -54,7 +54,8 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
   const membership = rateMembership(facts, losesMessages, haGaps.length > 0);
 
   // The old findings of a cluster that does not respond may no longer be true.
-  const causes = listCauses([...all, ...inChecks].filter(({ id }) => isLive || id === 'no-contact'));
+  const found = listCauses([...all, ...inChecks].filter(({ id }) => isLive || id === 'no-contact'));
+  const causes = facts.isPartial ? putRequestsLast(found) : found;
   const current = causes.flatMap(withEffects);
   const outages = listOutages(current, facts);
   const reset = isLive ? findReset(current, facts) : null;

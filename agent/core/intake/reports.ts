@@ -1,13 +1,17 @@
 /** The layouts of a pvereport, an sos report, a crm report and our support bundle. Pure. */
 import { dedent, toPlainLines } from './plain-text.ts';
+import { PVEREPORT_TITLE, splitAtPrompts, type Section } from './prompts.ts';
 import { recognizeText } from './recognize.ts';
-import { findToolOutputs, type ToolOutput } from './tool-outputs.ts';
+import { findToolOutputs, readSection, type ToolOutput } from './tool-outputs.ts';
 
 export interface NamedText {
   /** With forward slashes. A file in an archive has the archive's name in front. */
   readonly name: string;
   readonly text: string;
 }
+
+/** sort-files.ts adds this file to a report. It has a line for each part that is not read. */
+export const UNUSED_LIST = 'ringmaster-unused-parts';
 
 /** The paths of each part, the best first. They come from the plugins of sos, from crm_report of Pacemaker and from crmsh. */
 const PARTS = {
@@ -17,12 +21,16 @@ const PARTS = {
   links: [/\/corosync-cfgtool_-s$/, /\/corosync_status\.txt$/],
   cmap: [/\/(?:corosync-cmapctl|corosync\.dump|corosync_status\.txt)$/],
   packages: [/\/(?:dpkg_-l|sh_-c_rpm_--nodigest_-qa[^/]*|installed-rpms)$/, /\/sysinfo\.txt$/],
-  addresses: [/\/ip_-o_addr$/, /\/ip_(?:-d_)?address$/, /\/sysstats\.txt$/],
+  addresses: [/\/ip_-o_addr$/],
+  devices: [/\/ip_(?:-d_)?address$/, /\/sysstats\.txt$/],
+  hosts: [/\/etc\/hosts$/],
+  interfaces: [/\/etc\/network\/interfaces$/],
   processes: [/\/ps_auxww+m?$/, /\/sysstats\.txt$/],
   cib: [/\/cib\.xml\.live$/, /\/cib\.xml$/],
-  monitor: [/\/crm_mon[^/]*xml[^/]*$/, /\/crm_mon\.txt$/],
+  monitor: [/\/crm_mon[^/]*xml[^/]*$/, /\/pcs_status(?:_--full)?$/, /\/crm_mon\.txt$/, /\/crm_(?:mon_-1[^/]*|status)$/],
   members: [/\/members\.txt$/],
   marker: [/\/(?:RUNNING|STOPPED)$/],
+  unused: [new RegExp(`/${UNUSED_LIST}$`)],
 } as const;
 
 type Part = keyof typeof PARTS;
@@ -37,6 +45,8 @@ export interface Excerpt {
   readonly outputs: readonly ToolOutput[];
   /** Only a report has these. Its `conf` is the whole file, however damaged. */
   readonly parts: Partial<Readonly<Record<Part, string>>>;
+  /** The commands and files whose output has no reader. */
+  readonly unused: readonly string[];
 }
 
 export const mayBeReportPart = (name: string): boolean => PART_PATTERNS.some((pattern) => pattern.test(`/${name}`));
@@ -84,7 +94,8 @@ function chooseParts(report: Report, texts: readonly NamedText[]): [Part, NamedT
   const { folder, source } = report;
   // The rest of an sos report has examples and templates with the same names.
   const isCollected = (name: string): boolean =>
-    source !== 'sos report' || /^(?:sos_commands\/|etc\/corosync\/|[^/]*$)/.test(name.slice(folder.length));
+    source !== 'sos report' ||
+    /^(?:sos_commands\/|etc\/(?:corosync\/|network\/|hosts$)|[^/]*$)/.test(name.slice(folder.length));
   const own = texts
     .filter(({ name }) => isInReport(name, report) && isCollected(name))
     .sort((a, b) => Number(b.name.startsWith(folder)) - Number(a.name.startsWith(folder)));
@@ -98,6 +109,27 @@ function chooseParts(report: Report, texts: readonly NamedText[]): [Part, NamedT
 export const listReportFiles = (report: Report, texts: readonly NamedText[]): NamedText[] =>
   report.source === 'support bundle' ? [] : [...new Set(chooseParts(report, texts).map(([, file]) => file))];
 
+/** The parts that are read like a post, each with its command and the outputs that it may have. */
+const PART_COMMANDS = {
+  links: ['corosync-cfgtool', 'links', 'failure'],
+  quorum: ['corosync-quorumtool', 'quorum', 'failure'],
+  monitor: ['crm_mon', 'pacemaker', 'failure'],
+  cib: ['cibadmin', 'cib'],
+  devices: ['ip address', 'addresses'],
+  hosts: ['cat /etc/hosts', 'hosts'],
+  interfaces: ['cat /etc/network/interfaces', 'interfaces'],
+} as const satisfies Partial<Record<Part, readonly [string, ...ToolOutput['kind'][]]>>;
+
+/** Names the files of a report that are not read. An sos report has thousands, so its plugins and top folders stand for theirs. */
+export function listUnusedParts(report: Report, names: readonly string[], used: readonly NamedText[]): string[] {
+  const unused = names
+    .filter((name) => isInReport(name, report) && !isReportLog(name) && !used.some((own) => own.name === name))
+    .map((name) => name.slice((name.startsWith(report.folder) ? report.folder : folderOf(name)).length));
+  const shorten = (path: string): string =>
+    /^sos_commands\/(?:corosync|pacemaker)\/[^/]+|^(?:sos_commands\/)?[^/]+\/?/.exec(path)?.[0] ?? path;
+  return [...new Set(unused.map(shorten))].sort();
+}
+
 function readReport(report: Report, texts: readonly NamedText[]): Excerpt | [] {
   const { folder, source } = report;
   if (source === 'support bundle') return [];
@@ -107,37 +139,64 @@ function readReport(report: Report, texts: readonly NamedText[]): Excerpt | [] {
   const name = folder.split('/').at(-2) ?? '';
   const uname = /^(?:\+ uname -n|##### Run "uname -n" #####)\n(\S+)$/m.exec(parts.processes ?? '')?.[1];
   const hostname = parts.hostname?.trim() ?? uname ?? (source === 'crm report' ? name : '');
-  const status = `${parts.links ?? ''}\n${parts.quorum ?? ''}`;
-  const outputs = findToolOutputs(toPlainLines(status)).filter(({ kind }) => kind !== 'conf');
-  return { source, name: name || `The ${source}`, outputs, parts: { ...parts, hostname } };
+  const outputs = (Object.keys(PART_COMMANDS) as (keyof typeof PART_COMMANDS)[]).flatMap((part) => {
+    const [command, ...kinds] = PART_COMMANDS[part];
+    const lines = (parts[part] ?? '').split('\n');
+    return readSection({ host: null, command, first: 0, lines }).filter(({ kind }) =>
+      kinds.some((own) => own === kind),
+    );
+  });
+  const unused = parts.unused?.match(/.+/g) ?? [];
+  return { source, name: name || `The ${source}`, outputs, parts: { ...parts, hostname }, unused };
 }
 
-/** PVE/Report.pm prints each command as a comment above its output. */
+const textOf = (lines: readonly string[]): string =>
+  dedent(['', ...lines])
+    .join('\n')
+    .trim();
+
+function readSections(sections: readonly Section[], used: readonly (Section | undefined)[] = []) {
+  const read = sections.map((section) => ({ section, outputs: readSection(section) }));
+  const unused = read.filter(
+    ({ outputs, section }) =>
+      section.command !== '' &&
+      textOf(section.lines) !== '' &&
+      !used.includes(section) &&
+      !outputs.some(({ command }) => command !== ''),
+  );
+  return { outputs: read.flatMap(({ outputs }) => outputs), unused: unused.map(({ section }) => section.command) };
+}
+
 function readPveReport(name: string, lines: readonly string[]): Excerpt {
-  const read = (command: RegExp, end = /^\s*(?:# \S|==== )/): string[] => {
-    const first = lines.findIndex((line) => command.test(line.trim())) + 1;
-    const length = lines.slice(first).findIndex((line) => end.test(line));
-    return first === 0 ? [] : dedent(lines.slice(first - 1, length < 0 ? undefined : first + length)).slice(1);
-  };
-  const join = (section: readonly string[]): string => section.join('\n').trim();
-  const conf = join(read(/^# cat \/etc\/pve\/corosync\.conf/, /^\s*(?:# (?:ha-manager|cat) |==== )/));
-  const status = [...read(/^# pvecm nodes$/), ...read(/^# pvecm status$/)];
-  const parts = {
-    hostname: join(read(/^# hostname$/)),
-    packages: join(read(/^# pveversion/)),
-    addresses: join(read(/^# ip .*address$/)),
-    ...(conf.includes('{') && { conf: `${conf}\n` }),
-  };
-  return { source: 'pvereport', name, outputs: findToolOutputs(status), parts };
+  const sections = splitAtPrompts(lines);
+  const [hostname, conf] = [/^hostname$/, /^cat \/etc\/pve\/corosync\.conf/].map((pattern) =>
+    sections.find(({ command }) => pattern.test(command)),
+  );
+  const confText = textOf(conf?.lines ?? []);
+  const parts = { hostname: textOf(hostname?.lines ?? []), ...(confText.includes('{') && { conf: `${confText}\n` }) };
+  const { outputs, unused } = readSections(sections, [hostname, conf]);
+  // The other sections may have anything, such as the description of a guest.
+  const own = outputs.filter(({ command, kind }) => kind !== 'conf' && command !== '');
+  return { source: 'pvereport', name, outputs: own, parts, unused };
 }
 
 function readText({ name, text }: NamedText): Excerpt[] {
   const lines = toPlainLines(text);
-  const starts = lines.flatMap((line, index) => (line.trim() === '==== general system info ====' ? index : []));
-  if (recognizeText(text).kind !== 'pvereport')
-    return [{ source: 'status output', name, outputs: findToolOutputs(lines), parts: {} }];
-  // One file may have the reports of several nodes.
-  return [0, ...starts.slice(1)].map((start, index) => readPveReport(name, lines.slice(start, starts[index + 1])));
+  const readPost = (some: readonly string[]): Excerpt => ({
+    source: 'status output',
+    name,
+    parts: {},
+    ...readSections(splitAtPrompts(some)),
+  });
+  if (recognizeText(text).kind !== 'pvereport') return [readPost(lines)];
+  // One file may have the reports of several nodes, and a post before or after them.
+  const prompts = splitAtPrompts(lines).flatMap(({ first, host }) => (host === null ? [] : first - 1));
+  const titles = lines.flatMap((line, index) => (line.trim() === '==== general system info ====' ? index : []));
+  const starts = [...new Set([0, ...prompts, ...titles])].sort((a, b) => a - b);
+  return starts.flatMap((start, index) => {
+    const own = lines.slice(start, starts[index + 1]);
+    return own.some((line) => PVEREPORT_TITLE.test(line.trim())) ? readPveReport(name, own) : readPost(own);
+  });
 }
 
 /** `texts`: the files of reports, status output, and copies of corosync.conf. */

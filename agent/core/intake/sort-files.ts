@@ -5,6 +5,7 @@ import { MAX_CAPTURE_BYTES } from './capture-format.ts';
 import { describeMarkup } from './plain-text.ts';
 import { recognizeText, TEXT_KINDS, type RecognizedText, type TextKind } from './recognize.ts';
 import { findReports, isInReport, isReportLog, listReportFiles, mayBeReportPart, type NamedText } from './reports.ts';
+import { listUnusedParts, UNUSED_LIST } from './reports.ts';
 import type { TextHandlers } from './unpack.ts';
 
 export interface SortedFiles {
@@ -111,7 +112,7 @@ export class FileSorter implements TextHandlers {
       this.#keep({ name, text: start, found }, start.length);
     if (CAPTURED_KINDS.includes(kind)) {
       this.#unusable.push(name);
-      // A post about Pacemaker often has the file below the status.
+      // Such a post often has the file below that output.
       if (conf !== null && !isPart)
         this.#keep(
           { name: `${name}/corosync.conf`, text: conf.text, found: recognizeText(conf.text) },
@@ -142,12 +143,21 @@ export class FileSorter implements TextHandlers {
     const parts = [...new Set(reports.flatMap((report) => listReportFiles(report, this.#kept)))];
     const plain = ({ name, text }: NamedText): NamedText => ({ name, text });
     const others = reports.filter(({ source }) => source !== 'support bundle');
+    // Only the parts that are read reach the back end, so this list names the others.
+    const lists = others
+      .map((report) => ({
+        name: `${report.folder}${UNUSED_LIST}`,
+        text: listUnusedParts(report, this.#names, parts).join('\n'),
+      }))
+      .filter(({ name, text }) => text !== '' && parts.length > 0 && !this.#names.includes(name));
     return {
       sorted: {
         captures: this.#kept.filter(({ found }) => found.kind === 'capture').map(plain),
-        excerpts: [...parts, ...loose.filter(({ found: { kind } }) => kind === 'pvereport' || kind === 'status')].map(
-          plain,
-        ),
+        excerpts: [
+          ...parts,
+          ...lists,
+          ...loose.filter(({ found: { kind } }) => kind === 'pvereport' || kind === 'status'),
+        ].map(plain),
         confs: loose.flatMap(({ found, name, text }) =>
           found.kind === 'conf' ? { name, text: confIn(text, found) } : [],
         ),

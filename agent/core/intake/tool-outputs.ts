@@ -1,45 +1,29 @@
-/** Finds the outputs of Corosync's tools and the copies of corosync.conf in a text, between prompts and prose. Pure. */
+/** Finds the outputs of the cluster's tools and the copies of its files in a text, between prompts and prose. Pure. */
+import { beginsPacemakerText, findPacemakerEnd, FORMS } from './host-outputs.ts';
+import { findStoppedDaemon } from './known-errors.ts';
 import { dedent } from './plain-text.ts';
-
-interface Prompt {
-  /** The host name in the shell prompt; null without one. */
-  readonly host: string | null;
-  readonly command: string;
-}
+import { NO_PROMPT, splitAtPrompts, type Prompt, type Section } from './prompts.ts';
 
 export interface ToolOutput extends Prompt {
-  /** `quorum`: corosync-quorumtool, `pvecm status` or `pvecm nodes`. `links`: corosync-cfgtool. `failure`: Corosync did not answer one of them. */
-  readonly kind: 'quorum' | 'links' | 'conf' | 'failure';
+  /**
+   * `quorum`: corosync-quorumtool, `pvecm status` or `pvecm nodes`. `links`: corosync-cfgtool. `failure`: a line of known-errors.ts.
+   * `pacemaker`: `pcs status` or crm_mon, as text or XML.
+   */
+  readonly kind: 'quorum' | 'links' | 'conf' | 'failure' | 'pacemaker' | 'cib' | keyof typeof FORMS;
   /** As the tool prints it. */
   readonly text: string;
   /** Counted from 1. */
   readonly firstLine: number;
   readonly lastLine: number;
-  /** The copy of corosync.conf may lack parts, so it proves nothing about the file on the node. */
+  /** It may lack parts, so what it does not have proves nothing. */
   readonly isFragment?: true;
-}
-
-const PROMPTS = [
-  /^(?:\(\S+\) )?\[?[\w.-]{1,64}@([\w.-]{1,253})(?:[: ][^#$%]{0,120}|\])?[#$%](?: +(.*))?$/,
-  /^([\w.-]{1,253}):[~/]\S{0,120} ?[#>$](?: +(.*))?$/,
-  /^(?:([\w.-]{1,253}) ?)?[#$] ?((?:sudo )?(?:pvecm|corosync-\w+|pcs|crm\w*|cat|ssh|ha-manager|systemctl|journalctl|pveversion)(?: .*)?)$/,
-];
-
-function readPrompt(line: string): Prompt | null {
-  for (const pattern of PROMPTS) {
-    const [whole, host = null, command = ''] = pattern.exec(line) ?? [];
-    if (whole === undefined) continue;
-    // The output of these comes from other hosts.
-    const isRemote = /\b(?:ssh|pdsh|pssh|clush|ansible|exec|for)\b/.test(command);
-    return { host: isRemote || host === 'localhost' ? null : host, command };
-  }
-  return null;
 }
 
 const QUORUM_TITLES = ['Cluster', 'Quorum', 'Votequorum', 'Membership'].map((word) => `${word} information`);
 const QUORUM_FIELD =
   /^(Name|Config Version|Transport|Date|Quorum (?:provider|type)|Nodes|Node ID|Ring ID|Quorate|Expected votes|Highest expected|Total votes|Quorum|Flags):(?:\s|$)/;
-const FIRST_QUORUM_FIELD = /^(?:Quorum (?:provider|type):\s|Quorate:\s+(?:Yes|No)$)/;
+const FIRST_QUORUM_FIELD =
+  /^(?:Quorum (?:provider|type):\s|Quorate:\s+(?:Yes|No)$|(?:Nodes|Expected votes):\s+\d+$|Config Version:\s+\d+$)/;
 const TABLE_HEAD = /^Nodeid\s+Votes\s/;
 const TABLE_ROW = /^(?:0x[0-9a-f]+|\d+)\s+\d+(?:\s+(?:NR|N?A,N?V,N?MW))?(?:\s+\S+)?(?:\s+\((?:local|votes \d+)\))?$/;
 /** These tools print some of the same fields. */
@@ -47,11 +31,11 @@ const QDEVICE_TITLE = /^(?:Qdevice(?:-net)? information|Cluster "[^"]*":)$/;
 
 const FIRST_LINK_LINE = /^(?:Local node ID \d|(?:LINK|RING) ID \d)/;
 const LINK_LINE = /^(?:(?:id|addr|status)\s*= |node(?:id)?:?\s+\d+(?::| reachable)|LINK: \d)/;
-const FAILURE =
-  /^(?:Cannot initialize (?:CMAP|QUORUM|CFG) service|Could not initialize corosync configuration API error \d+)$/;
 
 const SECTION = /^(totem|nodelist|quorum|logging|system|uidgid|resources|nozzle|service|amf|aisexec|qb|event)\s*\{/;
 const CONF_LINE = /^(?:$|#|\}$|[\w.]+\s*\{$|[\w.]+\s*:)/;
+
+const OMISSION = /^[[(<#* -]*(?:\.{2,}|…|snip\w*|truncated)[\])>. -]*$/i;
 
 type Block = Pick<ToolOutput, 'isFragment' | 'kind' | 'text'> & { readonly last: number };
 
@@ -64,7 +48,7 @@ function readQuorum(lines: readonly string[], first: number): Block {
   for (let at = first; at < lines.length; at += 1) {
     const line = lines[at]?.trim() ?? '';
     // A forum replaces some dashes by long ones, and others leave lines out.
-    if (/^[-–—=.…]*$|^(?:Secure auth|Unable to get node)/.test(line)) continue;
+    if (/^[-–—=]*$|^(?:Secure auth|Unable to get node)/.test(line) || OMISSION.test(line)) continue;
     const ownTitle = QUORUM_TITLES.indexOf(line);
     const name = ownTitle >= 0 ? line : TABLE_HEAD.test(line) ? 'table' : QUORUM_FIELD.exec(line)?.[1];
     const isPart = seen.has('table')
@@ -88,7 +72,7 @@ function readLinks(lines: readonly string[], first: number): Block {
   let last = first;
   for (let at = first; at < lines.length; at += 1) {
     const line = lines[at]?.trim() ?? '';
-    if (line === '' || line === 'status:' || line.startsWith('**SCTP')) continue;
+    if (line === '' || OMISSION.test(line) || line === 'status:' || line.startsWith('**SCTP')) continue;
     if (at > first && line.startsWith('Local node ID')) break;
     if (FIRST_LINK_LINE.test(line)) kept.push(line);
     else if (LINK_LINE.test(line)) kept.push(`\t${line}`);
@@ -107,7 +91,7 @@ function readConf(lines: readonly string[], first: number): Block {
     const line = lines[at]?.trim() ?? '';
     const section = SECTION.exec(line)?.[1];
     const isRepeated = (section === 'totem' || section === 'nodelist') && sections.has(section);
-    if (isRepeated || readPrompt(line) !== null || QUORUM_TITLES.includes(line) || FIRST_LINK_LINE.test(line)) break;
+    if (isRepeated || QUORUM_TITLES.includes(line) || FIRST_LINK_LINE.test(line)) break;
     if (line === '' || line.startsWith('#')) continue;
     if (depth === 0 && section === undefined) break;
     if (section !== undefined) sections.add(section);
@@ -121,46 +105,118 @@ function readConf(lines: readonly string[], first: number): Block {
   return { kind: 'conf', text, last, ...(!isWhole && { isFragment: true }) };
 }
 
-const CONTENTS = {
-  quorum: /^(?:Total votes:\s+\d|Quorate:\s[^]*^(?:Nodes|Node ID):|Node ID:[^]*^Quorate:|Nodeid\s.*\n.)/m,
+function readForm(lines: readonly string[], first: number, kind: keyof typeof FORMS): Block {
+  const form = FORMS[kind];
+  const kept = [lines[first]?.trim() ?? ''];
+  let last = first;
+  let isFragment = false;
+  for (let at = first + 1; 'rest' in form && at < lines.length; at += 1) {
+    const line = lines[at]?.trim() ?? '';
+    isFragment ||= OMISSION.test(line);
+    if (line === '' || OMISSION.test(line)) continue;
+    if (!form.rest.test(line) || /^quorum (?:OK|No)|^1: lo: /.test(line)) break;
+    kept.push(line);
+    last = at;
+  }
+  return { kind, text: `${kept.join('\n')}\n`, last, ...(isFragment && { isFragment }) };
+}
+
+/** XML without its end tag cannot be read. */
+function readXml(lines: readonly string[], first: number, tag: string): Block {
+  const kind = tag === 'cib' ? 'cib' : 'pacemaker';
+  for (let last = first; last < lines.length; last += 1) {
+    const line = lines[last]?.trim() ?? '';
+    if (last > first && XML_START.test(line)) break;
+    if (line.includes(`</${tag}>`))
+      return {
+        kind,
+        text: `${lines
+          .slice(first, last + 1)
+          .join('\n')
+          .trim()}\n`,
+        last,
+      };
+  }
+  return { kind, text: '', last: first };
+}
+
+const XML_START = /^<(cib|crm_mon|pacemaker-result) /;
+const FORM_KINDS = Object.keys(FORMS) as (keyof typeof FORMS)[];
+
+const findForm = (line: string, command: string): keyof typeof FORMS | undefined =>
+  FORM_KINDS.find((kind) => {
+    const form = FORMS[kind];
+    return form.first.test(line) && (!('needsCommand' in form) || form.command.test(command));
+  });
+
+function readPacemaker(lines: readonly string[], first: number): Block {
+  const isOther = (line: string): boolean =>
+    QUORUM_TITLES.includes(line) ||
+    [FIRST_LINK_LINE, SECTION, XML_START].some((pattern) => pattern.test(line)) ||
+    findForm(line, '') !== undefined;
+  const last = findPacemakerEnd(lines, first, isOther);
+  return { kind: 'pacemaker', text: `${lines.slice(first, last + 1).join('\n')}\n`, last };
+}
+
+function readBlock({ command, lines }: Section, at: number, isQDevice: boolean): Block | null {
+  const line = lines[at]?.trim() ?? '';
+  if (QUORUM_TITLES.includes(line) || TABLE_HEAD.test(line) || (!isQDevice && FIRST_QUORUM_FIELD.test(line)))
+    return readQuorum(lines, at);
+  if (FIRST_LINK_LINE.test(line)) return readLinks(lines, at);
+  if (SECTION.test(line)) return readConf(lines, at);
+  if (findStoppedDaemon(line) !== undefined) return { kind: 'failure', text: line, last: at };
+  const tag = XML_START.exec(line)?.[1];
+  if (tag !== undefined) return readXml(lines, at, tag);
+  if (beginsPacemakerText(line)) return readPacemaker(lines, at);
+  const kind = findForm(line, command);
+  return kind === undefined ? null : readForm(lines, at, kind);
+}
+
+/** A block without these says nothing. */
+const CONTENTS: Partial<Record<ToolOutput['kind'], RegExp>> = {
+  quorum:
+    /^(?:Total votes:\s+\d|Quorate:\s[^]*^(?:Nodes|Node ID|Expected votes):|(?:Nodes|Node ID):[^]*^Quorate:|Nodeid\s.*\n.)/m,
   links: /^(?:LINK|RING) ID \d|^Local node ID \d+, transport/m,
   conf: /^[ \t]*(?:totem|nodelist)\s*\{/m,
-  failure: /./,
+  pacemaker:
+    /Current DC: |(?:Online|OFFLINE): \[|: UNCLEAN|\((?:ocf|stonith|systemd|lsb|service):|<summary>|_\d+ (?:on \S+ '|\(node=)| on \S+ (?:returned '|could not be executed)/,
+  interfaces: /^iface /m,
 };
 
-const COMMANDS = { conf: /corosync/, status: /pvecm|corosync|quorum/ };
-const NO_PROMPT: Prompt = { host: null, command: '' };
+const COMMANDS: Partial<Record<ToolOutput['kind'], RegExp>> = {
+  quorum: /pvecm|corosync|quorum/,
+  links: /corosync/,
+  conf: /corosync/,
+  failure: /./,
+  pacemaker: /pcs|crm/,
+  cib: /cib/,
+  ...Object.fromEntries(FORM_KINDS.map((kind) => [kind, FORMS[kind].command])),
+};
 
-/** `lines`: from `toPlainLines`. */
-export function findToolOutputs(lines: readonly string[]): ToolOutput[] {
+export function readSection(section: Section): ToolOutput[] {
+  const { command, first, host, lines } = section;
   const outputs: ToolOutput[] = [];
-  let prompt = NO_PROMPT;
-  let kinds: ToolOutput['kind'][] = [];
   let isQDevice = false;
   for (let at = 0; at < lines.length; at += 1) {
-    const line = lines[at]?.trim() ?? '';
-    const next = readPrompt(line);
-    if (next !== null) {
-      prompt = next;
-      kinds = [];
-    }
-    isQDevice = QDEVICE_TITLE.test(line) || (isQDevice && next === null);
-    let block: Block;
-    if (QUORUM_TITLES.includes(line) || TABLE_HEAD.test(line) || (!isQDevice && FIRST_QUORUM_FIELD.test(line)))
-      block = readQuorum(lines, at);
-    else if (FIRST_LINK_LINE.test(line)) block = readLinks(lines, at);
-    else if (SECTION.test(line)) block = readConf(lines, at);
-    else if (FAILURE.test(line)) block = { kind: 'failure', text: line, last: at };
-    else continue;
+    isQDevice ||= QDEVICE_TITLE.test(lines[at]?.trim() ?? '');
+    const block = readBlock(section, at, isQDevice);
+    if (block === null) continue;
     const { last, ...output } = block;
-    if (CONTENTS[output.kind].test(output.text)) {
-      // A second output below one prompt may come from any node.
-      const isAnswer =
-        !kinds.includes(output.kind) && COMMANDS[output.kind === 'conf' ? 'conf' : 'status'].test(prompt.command);
-      outputs.push({ ...output, ...(isAnswer ? prompt : NO_PROMPT), firstLine: at + 1, lastLine: last + 1 });
-      if (isAnswer) kinds.push(output.kind);
+    const { kind, text } = output;
+    const previous = outputs.at(-1);
+    // A tool repeats its error in several lines.
+    const isRepeated =
+      kind === 'failure' && previous?.kind === kind && findStoppedDaemon(previous.text) === findStoppedDaemon(text);
+    if ((CONTENTS[kind] ?? /./).test(text) && !isRepeated) {
+      // A second output below one prompt may come from any node. systemctl prints one for each unit.
+      const isFirst = kind === 'unit' || (kind === 'failure' ? !previous : !outputs.some((own) => own.kind === kind));
+      const prompt = isFirst && COMMANDS[kind]?.test(command) === true ? { host, command } : NO_PROMPT;
+      outputs.push({ ...output, ...prompt, firstLine: first + at + 1, lastLine: first + last + 1 });
     }
     at = last;
   }
   return outputs;
 }
+
+/** `lines`: from `toPlainLines`. */
+export const findToolOutputs = (lines: readonly string[]): ToolOutput[] => splitAtPrompts(lines).flatMap(readSection);

@@ -51,6 +51,10 @@ export interface HaManager {
   readonly maintained?: readonly string[];
   /** The time of its last round, in seconds since 1970. */
   readonly timestamp?: number;
+  /** "ha-manager status" has printed "old timestamp - dead?". Its text has no timestamps that a rule could compare. */
+  readonly isOverdue?: true;
+  /** It was read from a text that may lack some lines. */
+  readonly mayLackServices?: true;
 }
 
 interface LrmReport {
@@ -58,6 +62,8 @@ interface LrmReport {
   readonly timestamp: number;
   /** It waits for its lock, or has lost it, and so acts on no guest. */
   readonly lacksLock?: true;
+  /** As in `HaManager`. */
+  readonly isOverdue?: true;
 }
 
 export interface ProxmoxHa {

@@ -289,7 +289,7 @@ function withInterface(
 }
 
 function votesWords({ state, quorum }: EngineStatus, live: boolean, isPartial = false): string {
-  if (isPartial && state.kind === 'down') return 'The votes are unknown.';
+  if (isPartial && quorum.quorum === 0) return 'The votes are unknown.';
   if (live && state.kind === 'down') return 'No reachable node is a cluster member.';
   if (quorum.quorum === 0 && state.kind === 'operational')
     return 'No votes are counted: Corosync has no quorum provider.';

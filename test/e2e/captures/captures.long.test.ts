@@ -5,7 +5,7 @@ import { text as streamText } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { zipSync } from 'fflate';
 import { readSample, splitNodes } from '../../unit/app/capture-samples.ts';
-import { CUT_OFF, MAJORITY, PCS_STATUS, PVEREPORT, withPrompt } from '../../unit/intake/sent-texts.ts';
+import { CUT_OFF, MAJORITY, PVEREPORT, readRecording, readSent, withPrompt } from '../../unit/intake/sent-texts.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { replaceDraft } from '../configuration/replace-draft.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -204,6 +204,15 @@ test('a dropped pvereport and an archive of captures open as captures, also on t
   assert.doesNotMatch(await page.locator('.app').innerText(), /Healthy|is not connected to/);
   await closeCapture();
 
+  await dropFile('report.txt', Buffer.from(readRecording('pvereport-failed-guest')));
+  await page.getByText('HA resource vm:201 has failed').first().waitFor();
+  await inBothThemes('partial-failed-guest');
+  await page.getByRole('button', { name: 'Unused parts…' }).click();
+  await page.getByTestId('capture-notes').getByText('lscpu').waitFor();
+  await inBothThemes('partial-unused');
+  await page.keyboard.press('Escape');
+  await closeCapture();
+
   const captures = splitNodes(readSample('proxmox')).map((text, index) => [`${index}.log`, Buffer.from(text)]);
   await dropFile('nodes', zipSync({ ...Object.fromEntries(captures), 'notes.txt': Buffer.from('Thanks!\n') }));
   await page.getByTestId('intake-dialog').getByText('nodes/notes.txt').waitFor();
@@ -213,16 +222,24 @@ test('a dropped pvereport and an archive of captures open as captures, also on t
   await closeCapture();
 });
 
-test('the text of pcs status is named, and leads to the capture script', async () => {
+test('the text of pcs status and the error of a tool open as captures, which offer the capture script', async () => {
   const { page } = view;
-  await paste(PCS_STATUS);
-  await page.getByTestId('intake-dialog').getByText('is the output of "pcs status" or crm_mon').waitFor();
+  await paste(readSent('pcs-unclean').find(({ command }) => command === 'pcs status')?.text ?? '');
+  await page.getByText('down until hp3 is fenced').first().waitFor();
+  await page.getByTestId('node-hp3').waitFor();
   await inBothThemes('pcs-status');
-  await page.getByRole('button', { name: 'Get the capture script…' }).click();
+  await closeCapture();
+
+  await paste('ipcc_send_rec[1] failed: Connection refused\n');
+  await page.getByText('pve-cluster is not running').first().waitFor();
+  await inBothThemes('tool-error');
+  await page.getByTestId('add-to-capture').click();
+  await page.getByRole('menuitem', { name: 'Get the capture script…' }).click();
   await page.getByTestId('save-script').waitFor();
   await inBothThemes('script');
   await page.keyboard.press('Escape');
   await page.getByTestId('capture-dialog').waitFor({ state: 'detached' });
+  await closeCapture();
 });
 
 test('an apply shows its commands before it starts, and the activity view lists them afterwards', async () => {

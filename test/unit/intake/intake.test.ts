@@ -17,6 +17,7 @@ const CONF = outputOf(MAJORITY, 'conf');
 const [CAPTURE = ''] = splitNodes(readSample('pacemaker'));
 const LOGS = dead().boot(3, 200).rejoin(213, [3]).texts();
 const LOG = LOGS['pve1.log'] ?? '';
+const CUT_XML = outputOf(MAJORITY, 'monitor').slice(0, 900);
 const VERSIONS = 'proxmox-ve: 8.4.0 (running kernel: 6.8.12-9-pve)\ncorosync: 3.1.9-pve1\n';
 
 const zip = (files: Readonly<Record<string, string>>): Uint8Array =>
@@ -34,9 +35,13 @@ const TEXTS = [
   ['pvereport', PVEREPORT],
   ['status', withPrompt(MAJORITY, 'conf', 'quorum')],
   ['status', outputOf(MAJORITY, 'links')],
-  ['pacemaker-status', PCS_STATUS],
-  ['pacemaker-status', outputOf(MAJORITY, 'monitor')],
-  ['cib', outputOf(MAJORITY, 'cib')],
+  ['status', PCS_STATUS],
+  ['status', outputOf(MAJORITY, 'monitor')],
+  ['status', outputOf(MAJORITY, 'cib')],
+  ['status', 'quorum OK\n'],
+  ['status', 'ipcc_send_rec[1] failed: Connection refused\n'],
+  ['pacemaker-status', CUT_XML],
+  ['cib', outputOf(MAJORITY, 'cib').slice(0, 900)],
   ['versions', VERSIONS],
   ['script', formatCaptureScript()],
 ] as const;
@@ -60,7 +65,7 @@ test('a text is recognized, also in the markup of a mail or a forum', () => {
 test('what is no log gives no incident, and what is no corosync.conf is not checked as one', async () => {
   for (const [kind, text] of TEXTS) {
     const { explained } = await read({ 'corosync.log.gz': gzipSync(text) });
-    assert.match(explained.ok ? 'explained' : explained.error.message, /^corosync\.log\.gz is (a|the) /, kind);
+    assert.match(explained.ok ? 'explained' : explained.error.message, /^corosync\.log\.gz is (an?|the) /, kind);
     const conf = readConfText(Buffer.from(text));
     assert.equal(conf.ok || conf.error.rule, 'not-corosync-conf', kind);
     assert.equal(isForEditor('corosync.conf', Buffer.from(text), 'conf'), false, kind);
@@ -102,7 +107,7 @@ test('the editor takes a corosync.conf as it is, however damaged, and a quoted o
 });
 
 test('a mixed archive gives each reader its files, and names the rest', async () => {
-  const inner = zip({ 'hp1.log': CAPTURE, 'status.txt': PCS_STATUS, 'notes.txt': 'Thanks!\n' });
+  const inner = zip({ 'hp1.log': CAPTURE, 'status.txt': CUT_XML, 'notes.txt': 'Thanks!\n' });
   const { destinations, explained, sorted, unused } = await read({
     'a.zip': inner,
     ...LOGS,
@@ -117,10 +122,10 @@ test('a mixed archive gives each reader its files, and names the rest', async ()
   assert.deepEqual(listDestinations(sorted, true, 'logs'), ['logs', 'capture']);
 });
 
-test('of a post with pcs status and corosync.conf, the editor gets the file', async () => {
-  const { destinations, sorted, unused } = await read({ post: `${PCS_STATUS}\n${CONF}` });
+test('of a post with corosync.conf and XML that is cut off, the editor gets the file', async () => {
+  const { destinations, sorted, unused } = await read({ post: `${CONF}\n${CUT_XML}` });
   assert.deepEqual([destinations, sorted.confs[0]?.text.trim(), sorted.needsCapture], [['conf'], CONF.trim(), true]);
-  assert.match(unused.join(), /^post is the output of "pcs status"/);
+  assert.match(unused.join(), /^post is an incomplete copy/);
 });
 
 test('a post with status output and a log goes to both readers', async () => {

@@ -81,7 +81,7 @@ test('status output names only the nodes that it has, and counts the missing vot
   const alone = await review(context, outputOf(CUT_OFF, 'quorum') + outputOf(CUT_OFF, 'conf'));
   assert.deepEqual(
     [alone.nodes, alone.label, alone.faults],
-    ['hp1 unknown, hp2 unknown, hp3 member', 'No quorum on hp3', []],
+    ['hp1 unknown, hp2 unknown, hp3 member', 'No quorum on hp3', ['no-quorum']],
   );
   assert.equal((await alone.app.api.openConf(alone.clusterId)).file.text.trim(), outputOf(CUT_OFF, 'conf').trim());
 
@@ -143,7 +143,7 @@ test('a pvereport has the cluster, its file and the addresses of its node', asyn
   );
   assert.match(
     stopped.cluster.health.headline,
-    /^Corosync is not responding on hp1, and the state of hp2 and hp3 is unknown/,
+    /^Corosync is not running on hp1\. The files do not show the state of hp2 and hp3\./,
   );
   await assert.rejects(
     review(context, PVEREPORT.split('==== info about cluster')[0] ?? ''),
@@ -157,6 +157,13 @@ test('a crm report has the members that Pacemaker names, and the node whose Coro
   assert.match(cluster.members[2]?.status.why ?? '', /^Corosync is not running/);
 });
 
+test('an old crm report without a nodelist has the nodes of its CIB, and lists the files that are not read', async (context) => {
+  const conf = 'totem {\n  version: 2\n  interface {\n    ringnumber: 0\n    bindnetaddr: 10.10.10.0\n  }\n}\n';
+  const files = { ...CRM_REPORT, 'report/corosync.conf': conf, 'report/hp1/dlm_dump.txt': 'none\n' };
+  const { nodes, notes } = await review(context, toFiles(files));
+  assert.deepEqual([nodes, notes], ['hp1 member, hp2 member, hp3 absent', 'Not used: dlm_dump.txt.']);
+});
+
 test('outputs that are cut off, or of different times, show no fault', async (context) => {
   const cut = await review(
     context,
@@ -164,7 +171,7 @@ test('outputs that are cut off, or of different times, show no fault', async (co
       .replace(/Nodes: .*\n/, '')
       .replace(/.*hp3.*\n/, '')}`,
   );
-  assert.deepEqual([cut.label, cut.faults], ['Unknown', []]);
+  assert.deepEqual([cut.label, cut.faults], ['Quorate, health unknown', []]);
   assert.match(cut.notes ?? '', /lacks rows/);
 
   const forced = outputOf(CUT_OFF, 'quorum')

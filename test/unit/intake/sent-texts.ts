@@ -3,6 +3,7 @@
  * the plugins of sos, and crm_report.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { textOf } from '../../../agent/core/tool-output/sections.ts';
 import { parseCaptureFiles, type NodeCapture } from '../../../electron/host/read-host/capture-file.ts';
 import { readSample } from '../app/capture-samples.ts';
@@ -61,7 +62,9 @@ corosync: 3.1.10-pve3
 ==== info about network ====
 
 # ip -details -statistics address
-${outputOf(PROXMOX, 'addresses').replace(/^(\d+): (\S+) +(inet[^\\]*).*/gm, '$1: $2: <BROADCAST,UP,LOWER_UP> mtu 1500\n    $3')}
+1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536
+    link/loopback 00:00:00:00:00:00
+${outputOf(PROXMOX, 'addresses').replace(/^(\d+): (\S+) +(inet[^\\]*).*/gm, '$1: $2: <BROADCAST,UP,LOWER_UP> mtu 1500\n    link/ether 02:00:00:00:00:01\n    $3')}
 ==== info about cluster ====
 
 # pvecm status
@@ -116,3 +119,17 @@ export const CRM_REPORT = {
   'report/hp3/STOPPED': '',
   'report/hp3/sysstats.txt': `##### Run "uname -n" #####\nhp3\n${listProcesses('/sbin/init', 'grep corosync')}`,
 };
+
+/** A command of a recording, with its prompt and its output. */
+export interface Sent {
+  readonly command: string;
+  readonly text: string;
+}
+
+export const readRecording = (name: string): string =>
+  readFileSync(new URL(`../../fixtures/reports/${name}.txt`, import.meta.url), 'utf8');
+
+export const readSent = (name: string): Sent[] =>
+  readRecording(name)
+    .split(/^(?=\[?root@hp\d.*# )/m)
+    .map((text) => ({ command: /# (.*)/.exec(text)?.[1] ?? assert.fail(text), text }));

@@ -25,11 +25,18 @@ export const NODE_ABSENT: Fault = {
 };
 
 export const showVotes = ({
+  lacksVotes,
   quorum: { expectedVotes, quorum, totalVotes },
   reporter,
-}: Facts['cluster']): Evidence[] => [
-  { node: reporter.name, text: `The cluster has ${totalVotes} of ${expectedVotes} votes, and quorum needs ${quorum}.` },
-];
+}: Facts['cluster']): Evidence[] =>
+  lacksVotes
+    ? []
+    : [
+        {
+          node: reporter.name,
+          text: `The cluster has ${totalVotes} of ${expectedVotes} votes, and quorum needs ${quorum}.`,
+        },
+      ];
 
 /** A finding lists at most this many reasons. The details of each node show the others. */
 const MAX_REASONS = 3;
@@ -99,7 +106,7 @@ function reportAbsence(group: readonly NodeFacts[], facts: Facts): Finding {
 export const probeNodes: Probe = (facts) => {
   const { cluster, nodes } = facts;
   const classify = (node: NodeFacts) => {
-    if (node.state !== 'absent') return 'member';
+    if (node.state !== 'absent') return node.status.state === 'unknown' ? 'unknown' : 'member';
     if (node.isOff === true) return 'marked';
     if (isPlanned(node)) return 'planned';
     return nodes.some(({ nodeId, role }) => nodeId === node.nodeId && role === 'unknown') ? 'unknown' : 'failed';

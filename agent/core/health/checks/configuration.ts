@@ -162,7 +162,12 @@ function isServed(node: AssessedNode, facts: Facts): boolean {
     const status = partitions[0] && findPacemakerStatus(partitions[0])?.value;
     const state = status?.nodes.find(({ nodeId }) => nodeId === node.nodeId)?.state ?? 'offline';
     const isAnswering = host === null || host.pacemaker.state === 'known';
-    return isAnswering && status?.dc !== null && !['offline', 'pending', 'unclean'].includes(state);
+    return (
+      isAnswering &&
+      !cluster.lacksQuorumState &&
+      status?.dc !== null &&
+      !['offline', 'pending', 'unclean'].includes(state)
+    );
   }
   if (cluster.nodes.some(({ nodeId, state }) => nodeId === node.nodeId && state !== 'member')) return false;
   if (host?.agent.state === 'known') return true;
@@ -184,7 +189,7 @@ function isServed(node: AssessedNode, facts: Facts): boolean {
 export const probeConfiguration: Probe = (facts) => {
   const { hasFiles, quorum, writeFault } = facts.cluster;
   const usesPacemaker = listLiveNodes(facts).some(({ observation }) => runsDaemon(observation, 'pacemakerd') !== false);
-  if (!hasFiles && !usesPacemaker)
+  if (!hasFiles && !usesPacemaker && !facts.cluster.isPartial)
     return answerFor('configuration', 'off', namesOf(facts.nodes), 'The nodes share no configuration.');
   if (writeFault?.scope === 'cluster')
     return [

@@ -138,6 +138,7 @@ function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
 export const probeManagement: Probe = (facts) => {
   const { cluster, nodes } = facts;
   if (!cluster.hasFiles) return [];
+  if (cluster.isPartial) return answerFor('management', 'unknown', namesOf(nodes));
   if (nodes.length < 2) return answerFor('management', 'off', namesOf(nodes), 'The cluster has no other node.');
   const logins = listLogins(facts);
   const doubted = nodes.filter(({ name }) => logins.some(({ isUnconfirmed, node }) => node === name && isUnconfirmed));

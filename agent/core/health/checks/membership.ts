@@ -50,6 +50,11 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const areOut = otherPhrases.length === 0 && !out.some(isHostUp) ? phrase : 'out';
   const withOut = (word: string): string =>
     out.length === 0 ? word : `${word}. ${counted(out.length, 'node')} ${areOut}`;
+  if (cluster.lacksVotes) {
+    const label = failed === 0 ? 'Unknown' : `${failed} of ${counted(nodes.length, 'node')} ${areOut}`;
+    const level = !cluster.quorum.quorate ? 'read-only' : failed === 0 ? 'good' : 'notice';
+    return { level, label, survives: 0, headline: 'The votes are unknown.', ...(failed > 0 && { fault: label }) };
+  }
   const why = whyHalted(cluster);
   if (why !== null && isHaltExpected(cluster)) {
     const pause = hasFiles ? '/etc/pve is read-only' : 'services that need quorum are paused';
@@ -93,7 +98,9 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
   const { expectedVotes, totalVotes } = cluster.quorum;
   const lacking =
-    cluster.unnamedVotes === undefined ? null : `${expectedVotes - totalVotes} of ${expectedVotes} votes missing`;
+    !cluster.isPartial || totalVotes >= expectedVotes || absent.length > 0 || cluster.witnessAway
+      ? null
+      : `${expectedVotes - totalVotes} of ${expectedVotes} votes missing`;
   if ((failed > 0 || isUnplanned || lacking !== null) && survives === 0)
     return {
       level: 'degraded',

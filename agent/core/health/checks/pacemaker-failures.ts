@@ -93,6 +93,29 @@ export function findDisabledMonitors(cluster: PacemakerCluster): Finding[] {
   ];
 }
 
+/** A post may have the failed actions without their resources. crm_mon also leaves out the stopped ones, unless it gets -r. */
+export function findUnlistedFailures(cluster: PacemakerCluster): Finding[] {
+  const ids = distinct((cluster.status.failedActions ?? []).map(({ resource }) => resource.replace(/:\d+$/, '')));
+  return ids.flatMap((id) => {
+    const failures = listFailures(cluster, [id]);
+    if (failures.length === 0 || referredToBy(cluster.workloads, [id]).length > 0) return [];
+    const summary = `${id} has failed on ${listSome(distinct(failures.map(({ node }) => node)))}`;
+    return reportFault(HA_FAILED, {
+      message: `${summary}.`,
+      ...citeFailure(cluster, failures),
+      workloads: withFate([id], 'failing'),
+      summary,
+      severity: 'warning',
+      subjects: [id],
+      evidence: quoteFailures(cluster, failures),
+      remedy: {
+        text: `Check whether ${id} is running now. Fix the cause, and then clear the failures.`,
+        command: SHOW_STATUS,
+      },
+    });
+  });
+}
+
 const ABOUT_FAILURES: readonly FaultId[] = ['clone-instance-failed', 'failover-fail-count', 'remote-node-lost'];
 
 /** `found` has the other findings. If they report a resource as down or unable to fail over, they already name its failure. */
@@ -112,8 +135,10 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
       excluded[node] === 'on-fail' ||
       unclean.includes(node) ||
       ofResources(probes, ids).some((probe) => probe.node === node);
-    const counts = ofResources(failCounts, ids).filter(({ node }) => !isReported(node));
     const failures = listFailures(cluster, ids);
+    const counts = (
+      cluster.status.lacksFailCounts ? failures.map(({ node }) => ({ node, count: 0 })) : ofResources(failCounts, ids)
+    ).filter(({ node }) => !isReported(node));
     const evidence = quoteFailures(cluster, failures);
     if (nodes.length === 0 || counts.length === 0 || named.has(id)) return [];
     const barred = distinct(ofResources(exhausted, ids).map(({ node }) => node));
@@ -121,7 +146,7 @@ export function findRecoveredFailures(cluster: PacemakerCluster, found: readonly
     const summary =
       barred.length > 0
         ? `${id} has reached its failure limit on ${listSome(barred)}`
-        : `${id} has failed ${times === 1 ? 'once' : counted(times, 'time')} on ${listSome(distinct(counts.map(({ node }) => node)))}`;
+        : `${id} has failed${times === 0 ? '' : times === 1 ? ' once' : ` ${counted(times, 'time')}`} on ${listSome(distinct(counts.map(({ node }) => node)))}`;
     const rest = barred.length > 0 ? ', so Pacemaker does not start it there again' : '';
     return reportFault(pacemakerFault('past-failures'), {
       message: `${summary}${rest}.`,

@@ -401,7 +401,7 @@ function enableFencing(cluster: PacemakerCluster, property: string): Remedy | nu
 
 export function checkFencing(cluster: PacemakerCluster): Finding[] {
   const { cib, nameOf, status, workloads } = cluster;
-  if (cib === undefined) return [];
+  if (cib === undefined) return [...findBrokenDevices(cluster), ...findPastFailures(cluster)];
   const property = propertyName(cib.options.fencing ?? { properties: {} }, 'enabled');
   const setUp = `Configure a fence device for every node, test it, and set ${property}=true.`;
   const resources = workloads.filter(isService).length;

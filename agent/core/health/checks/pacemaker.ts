@@ -9,6 +9,7 @@ import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep, Remedy } from '../finding.ts';
+import type { FaultId } from '../finding-ids.ts';
 import type { Probe } from './answers.ts';
 import { HA_NOT_RUNNING, HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
 import {
@@ -16,6 +17,7 @@ import {
   findExcludedNodes,
   findFailedUnmanaged,
   findRecoveredFailures,
+  findUnlistedFailures,
 } from './pacemaker-failures.ts';
 import { findOrderLoops } from './pacemaker-limits.ts';
 import { checkFencing } from './pacemaker-fencing.ts';
@@ -31,7 +33,9 @@ function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[]
     ? ' If it was never set up there, set up fencing again, in the app or with "pvecm ha add --fence".'
     : '';
   const members = cluster.nodes.filter(({ inStandby, state }) => state !== 'absent' && inStandby !== true);
-  const stateOf = (nodeId: number): string => status.nodes.find((node) => node.nodeId === nodeId)?.state ?? 'offline';
+  // A pasted status may lack a node, or call it by a name that the other outputs do not have.
+  const stateOf = (nodeId: number): string =>
+    status.nodes.find((node) => node.nodeId === nodeId)?.state ?? (cluster.isPartial ? 'unknown' : 'offline');
   return Object.entries({ offline: 'is not running', pending: 'has not joined the cluster' }).flatMap(
     ([state, cause]) => {
       const stopped = members.filter(({ nodeId }) => stateOf(nodeId) === state);
@@ -171,9 +175,24 @@ function findLeftStopped(cluster: PacemakerCluster, { changes }: Facts): Finding
   ];
 }
 
+const FAILURES: readonly FaultId[] = ['ha-failed', 'stop-failed', 'fail-count', 'fencing-failed'];
+
+/** In a partial capture, the status of a side without quorum may be all that is known. */
+function findSentPacemaker(facts: Facts): PacemakerCluster | null {
+  const reporters = facts.cluster.isPartial ? facts.nodes.flatMap(({ host }) => host ?? []) : [];
+  const votes = { total: 0, expected: 0, needed: 0 };
+  return findPacemaker({ ...facts, partitions: [{ nodeIds: [], quorate: true, votes, reporters }] });
+}
+
 export const probePacemaker: Probe = (facts) => {
-  const cluster = findPacemaker(facts);
+  const cluster = findPacemaker(facts) ?? findSentPacemaker(facts);
   if (cluster === null) return [];
+  // The first check reports the lost quorum, which explains why a resource is stopped, but not why it has failed.
+  if (facts.cluster.isPartial && !facts.cluster.quorum.quorate && cluster.status.dc !== null)
+    return [
+      ...checkRunning(cluster).filter((result) => 'severity' in result && FAILURES.includes(result.fault ?? 'other')),
+      ...findUnlistedFailures(cluster),
+    ];
   const { dc, isPaused, isQuorate, resources } = cluster.status;
   if (dc === null || !isQuorate) {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
@@ -188,8 +207,10 @@ export const probePacemaker: Probe = (facts) => {
       }),
     ];
   }
-  if (resources.length === 0) return checkFencing(cluster);
+  const unlisted = facts.cluster.isPartial ? findUnlistedFailures(cluster) : [];
+  if (resources.length === 0) return [...checkFencing(cluster), ...unlisted];
   const results = [
+    ...unlisted,
     ...findStoppedNodes(cluster, facts),
     ...findRenamedNodes(cluster),
     ...findSwitchedOff(cluster, facts),
@@ -200,7 +221,7 @@ export const probePacemaker: Probe = (facts) => {
     ...findOrderLoops(cluster),
     ...findEnabledUnits(cluster),
     ...findDisabledMonitors(cluster),
-    ...(isPaused ? [] : checkRecovery(cluster, facts.cluster)),
+    ...(isPaused || facts.cluster.lacksVotes ? [] : checkRecovery(cluster, facts.cluster)),
   ];
   // The HA page of our agent lists the failures of each guest, and its operations leave a guest unmanaged on purpose.
   if (cluster.isOurs) return results;

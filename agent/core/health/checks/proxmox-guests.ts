@@ -160,9 +160,10 @@ function explainState(facts: Facts, ha: HaScene, processes: Processes, service: 
   if (ha.isDisarmed) return explainWhileDisarmed(facts, ha, isSeen);
   if (service.node === null)
     return ha.hasManager ? { answer: 'unknown', reason: 'HA has yet to take up the request.' } : NOT_TAKEN_UP;
-  if (node?.state !== 'member' || state === 'fence' || state === 'recovery')
-    return explainOfflineNode(ha, service, service.node);
-  return explainOnMember(ha, service, node.name, isSeen);
+  // A partial capture may know the members only by their addresses.
+  const isOut = node === undefined ? !facts.cluster.isPartial : node.state !== 'member';
+  if (isOut || state === 'fence' || state === 'recovery') return explainOfflineNode(ha, service, service.node);
+  return explainOnMember(ha, service, service.node, isSeen);
 }
 
 /** `isSeen` means that the node has reported its processes, and that the guest has none. */
@@ -245,6 +246,8 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, pred
   if (service.wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${service.wanted}".` };
   const node = nodes.find(({ name, state }) => name === service.node && state === 'member');
   if (ha.isDisarmed || !ha.hasManager) return null;
+  if (facts.cluster.lacksVotes || (node === undefined && facts.cluster.isPartial))
+    return { answer: 'unknown', reason: 'The files do not show which nodes could take it over.' };
   if (node === undefined || service.state === 'error' || service.state === 'freeze')
     return { answer: 'unknown', reason: 'HA is not running it now.' };
   const recovery = predict(node.nodeId, service.sid);

@@ -174,6 +174,7 @@ export const probeProxmoxHa: Probe = (facts) => {
   const ha = describeProxmoxHa(facts);
   if (ha === null) return [];
   const frozen = findFrozenGuests(facts, ha, live);
+  if (ha.services.length === 0 && ha.manager.mayLackServices) return findDeadLrms(facts, ha, []);
   if (ha.services.length === 0)
     return [
       ...frozen,

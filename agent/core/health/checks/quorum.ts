@@ -5,10 +5,10 @@ import { listHaltedGuests } from '../cluster/halted-guests.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { isHaltExpected } from '../cluster/running-changes.ts';
-import { linkSubject, LINK_FAULTS } from '../faults/links.ts';
-import { listToolPaths, describeUnnamedNodes, describeDisconnections } from '../faults/partial-capture.ts';
+import { linkSubject } from '../faults/links.ts';
 import { NODE_ABSENT, probeNodes, showVotes } from './absent-nodes.ts';
 import { answerFor, type Probe } from './answers.ts';
+import { probePartial } from './partial-quorum.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
 import { withFate, type Finding, type Remedy } from '../finding.ts';
@@ -117,9 +117,38 @@ function adviseOnQuorum(facts: Facts): Remedy {
   };
 }
 
+/** The nodes that the files do not show may have quorum, so this speaks only of the partitions that they do show. */
+const checkPartitions = (facts: Facts): Finding[] =>
+  facts.partitions.flatMap(({ nodeIds, reporters, votes }) => {
+    const nodes = namesOf(facts.nodes.filter(({ nodeId }) => nodeIds.includes(nodeId)));
+    const summary = `No quorum on ${nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`;
+    const subject = `There is no quorum on ${listed(nodes)}.`;
+    const isWaiting = votes.total >= votes.needed && reporters[0]?.status.quorum.flags.includes('WaitForAll') === true;
+    const count = `${nodes.length === 1 ? 'It has' : 'They have'} ${votes.total} of ${votes.expected} votes`;
+    const detail = isWaiting
+      ? `${count}, which is enough, but wait_for_all requires that all nodes have been online at the same time.`
+      : votes.needed === 0
+        ? ''
+        : `${count}, and quorum needs ${votes.needed}.`;
+    return reportFault(NO_QUORUM, {
+      message: subject,
+      detail,
+      cause: isWaiting ? `There is no quorum on ${listed(nodes)} because of wait_for_all.` : subject,
+      summary,
+      nodes,
+      fix: 'remedy',
+      remedy: {
+        text: 'Start the other nodes, or restore the connection to them.',
+        doNot:
+          'Do not force quorum unless you are sure that the other nodes are powered off: both sides could then run the same workloads.',
+      },
+    });
+  });
+
 function checkVotes(facts: Facts): ReturnType<Probe> {
   const { cluster } = facts;
-  if (cluster.quorum.quorate || cluster.writeFault !== undefined || isQuorumUnknown(facts)) return [];
+  if (cluster.quorum.quorate || cluster.writeFault !== undefined) return [];
+  if (isQuorumUnknown(facts)) return cluster.isPartial ? checkPartitions(facts) : [];
   if (isHaltExpected(cluster))
     return answerFor('quorum', 'unknown', namesOf(cluster.nodes), 'A change is in progress.');
   const halted = listHaltedGuests(facts);
@@ -160,33 +189,18 @@ function checkWatchdogs(facts: Facts): Finding[] {
   return [reportFault(RESET_COMING, { message, nodes, resets: nodes, remedy: adviseOnReset(facts) })];
 }
 
-/** A partial capture knows only the links that corosync-cfgtool has listed. */
-function checkPartialCapture(facts: Facts, links: readonly number[]): ReturnType<Probe> {
-  const paths = listToolPaths(facts);
-  const { up = [], unknown = [] } = Object.groupBy(links, (link) =>
-    paths.some((path) => path.link === link && path.connected) ? 'up' : 'unknown',
-  );
-  const linkDown = LINK_FAULTS.filter(({ id }) => id === 'link-down');
-  return [
-    ...describeUnnamedNodes(facts).map((found) => reportFault(NODE_ABSENT, found)),
-    ...describeDisconnections(facts).flatMap(({ link, ...found }) =>
-      linkDown.map((fault) => reportFault(fault, { ...found, links: [link], subjects: [linkSubject(link)] })),
-    ),
-    ...answerFor('quorum', 'yes', up.map(linkSubject)),
-    ...answerFor('quorum', 'unknown', unknown.map(linkSubject), 'The files do not show that this link works.'),
-  ];
-}
-
 export const probeQuorum: Probe = (facts) => {
   const links = new Set(facts.nodes.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
   return [
     ...checkVotes(facts),
     ...checkQDevice(facts),
     ...checkWatchdogs(facts),
-    ...probeNodes(facts),
     // faults/links.ts reports the links that are down.
     ...(facts.cluster.isPartial
-      ? checkPartialCapture(facts, [...links])
-      : answerFor('quorum', 'yes', facts.nodes.length < 2 ? [] : [...links].map(linkSubject))),
+      ? probePartial(facts, [...links], probeNodes(facts))
+      : [
+          ...probeNodes(facts),
+          ...answerFor('quorum', 'yes', facts.nodes.length < 2 ? [] : [...links].map(linkSubject)),
+        ]),
   ];
 };

@@ -172,6 +172,7 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
     ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
     ...(quorum.witness !== undefined && { witness: quorum.witness }),
   };
+  const { lacksQuorumState, lacksVotes } = valueOf(primary.observation.partial) ?? {};
   const stoppedTrial = findStoppedTrial(members);
   const unnamedVotes = nodes.reduce(
     (rest, node) => rest - node.votes,
@@ -180,6 +181,8 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
   return {
     ...(stoppedTrial !== null && { stoppedTrial }),
     ...(primary.observation.partial && { isPartial: true, ...(unnamedVotes > 0 && { unnamedVotes }) }),
+    ...(lacksVotes && { lacksVotes }),
+    ...(lacksQuorumState && { lacksQuorumState }),
     reporter: {
       name: hostnameOf(primary.observation),
       isLive: primary.isLive,

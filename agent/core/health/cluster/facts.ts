@@ -86,6 +86,10 @@ export interface ClusterFacts {
   readonly isSimulated?: true;
   /** The expected votes that belong to no listed node. Only a partial capture without corosync.conf lacks nodes. */
   readonly unnamedVotes?: number;
+  /** The partial capture has no votes, so the number of failures that the cluster tolerates is unknown. */
+  readonly lacksVotes?: true;
+  /** It does not even show whether there is quorum. */
+  readonly lacksQuorumState?: true;
   /** Quorum is forced or split, so the other nodes must not simply return. */
   readonly contest?: Contest;
   /** The QDevice of the cluster does not vote. */

@@ -72,9 +72,14 @@ function listUnconfigured({ guestOwners, haRules }: Observation, sids: readonly 
   return sids.filter((sid) => guestOwners.value[sid] === undefined);
 }
 
-function rateLrm({ name, observation: own }: SceneNode, source: Observation, reportS: number | undefined) {
+function rateLrm(
+  { name, observation: own }: Pick<SceneNode, 'name' | 'observation'>,
+  source: Observation,
+  reportS: number | undefined,
+) {
   if (own !== null && isBooting(own)) return null;
   if (own !== null && valueOf(own.proxmoxHa)?.runsLrm === false && hasSystemd(own)) return 'stopped';
+  if (valueOf(source.proxmoxHa)?.lrms[name]?.isOverdue) return 'silent';
   if (own?.pmxcfsView?.state === 'known' && measureSilence(own).lrm !== null)
     return hasSilentLrm(own) ? 'silent' : null;
   const hasGuests = valueOf(source.proxmoxHa)?.manager?.services.some(({ node }) => node === name) === true;
@@ -136,6 +141,10 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
   const view = valueOf(source.observation.pmxcfsView);
   const crms = members.flatMap(({ name, observation }) => (isCrmStopped(observation) ? [] : name));
   const logged = valueOf(live.find(({ name }) => name === manager.master)?.observation.failingMigrations) ?? {};
+  // "pvecm status" lists the members by address, so a partial capture may not know which of them has this name.
+  const unmatched = Object.entries(haOf(source)?.lrms ?? {}).flatMap(([name, { isOverdue }]) =>
+    isOverdue && !nodes.some((node) => node.name === name) ? { name, observation: null } : [],
+  );
   const stateOf = ({ isMember, name, nodeId }: SceneNode): string => {
     // The manager takes the list of online nodes from pmxcfs.
     if (!isMember || view?.nodes.find((node) => node.nodeId === nodeId)?.isOnline === false) return 'offline';
@@ -145,7 +154,7 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
     source,
     manager,
     isDisarmed: isHaDisarmed(live),
-    hasManager: crms.length > 0 && !isManagerSilent(manager, members, source.observation),
+    hasManager: crms.length > 0 && !manager.isOverdue && !isManagerSilent(manager, members, source.observation),
     isTakingOver:
       crms.length > 0 &&
       nodes.some(({ isMember, name }) => name === manager.master && !isMember) &&
@@ -159,7 +168,7 @@ export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
     }),
     rules: rules?.rules ?? [],
     deadLrms: new Map(
-      members.flatMap((node) => {
+      [...members, ...unmatched].flatMap((node) => {
         const fault = rateLrm(node, source.observation, reports.get(node.name));
         return fault === null ? [] : [[node.name, fault] as const];
       }),

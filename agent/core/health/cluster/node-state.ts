@@ -73,6 +73,8 @@ export function decideStatus(node: AssessedNode, scene: Scene<Reporter>): NodeSt
     return { state: 'unknown', why: 'No node of the cluster is responding.', ...(isOut(node) && { isOut: true }) };
   const standby = scene.reporters.some(({ observation }) => isProxmox(observation)) ? 'maintenance' : 'standby';
   if (!isOut(node)) {
+    if (valueOf(scene.primary.observation.partial)?.unsure.includes(node.nodeId) === true && !inStandby)
+      return { state: 'unknown', why: 'The files do not have its status.' };
     if (node.isChanging && faults[0]?.part === 'files') return { state: 'changing' };
     return { state: inStandby ? standby : 'online' };
   }

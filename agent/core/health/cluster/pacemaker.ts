@@ -122,7 +122,9 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
       return [node, name, ...addresses.map(({ address }) => address), ...(host ? [hostnameOf(host.observation)] : [])];
     },
     isStale: (node) =>
-      findNode(node) === undefined && status.nodes.some(({ name, nodeId }) => name === node && nodeId !== null),
+      !facts.cluster.isPartial &&
+      findNode(node) === undefined &&
+      status.nodes.some(({ name, nodeId }) => name === node && nodeId !== null),
     hasOwnStandby(node) {
       const { standby } = findNode(node) ?? {};
       return standby !== undefined && standby.isForeign !== true;

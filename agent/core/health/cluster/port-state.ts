@@ -1,5 +1,8 @@
 /** The one state of each port: the end of a Corosync link on one node. Pure. */
 import { listDeadNics } from '../link-causes/carrier.ts';
+import type { LinkFault } from '../link-causes/evidence.ts';
+import { findMissingUplink } from '../link-causes/uplinks.ts';
+import { valueOf } from '../observation/observation.ts';
 import type { LinkStatus } from '../observation/engine-status.ts';
 import { findEmptyDevice, type Device } from '../topology/cabling.ts';
 import { findCabling } from '../topology/node-cabling.ts';
@@ -22,6 +25,8 @@ export interface PortStatus {
   readonly isShutDown?: true;
   /** The bridge or bond that takes it down, because no NIC is attached to it. */
   readonly emptyDevice?: string;
+  /** Why that is so, where a report has the network configuration. A live cluster gets this from its diagnosis. */
+  readonly uplinkFault?: LinkFault;
 }
 
 /** `ports` leaves out those that are up, because the page gets them for 64 nodes each second. */
@@ -102,7 +107,11 @@ export function decidePorts(
         const peers = [...(paths.get(node.nodeId) ?? [])];
         const list = (state: string): number[] => peers.flatMap(([id, links]) => (links.get(link) === state ? id : []));
         const device = cablings.get(node)?.links.find((own) => own.link === link)?.device;
-        const fault = device && findDeviceFault(device, list('down').length > 0 || apart.has(node.nodeId));
+        const { network } = valueOf(node.host?.observation.partial) ?? {};
+        const isAlone = apart.has(node.nodeId) || (network !== undefined && !inPartitions.has(node.nodeId));
+        const found = device && findDeviceFault(device, list('down').length > 0 || isAlone);
+        const uplinkFault = network && found?.emptyDevice && findMissingUplink(network, found.emptyDevice);
+        const fault = uplinkFault ? { ...found, uplinkFault } : found;
         return { node, fault, up: list('up'), down: list('down') };
       });
     const states = locateFaults(

@@ -27,9 +27,9 @@ export function findQuote(
 
 /** Quotes the status that a node reports about itself while it is not a member. */
 export function quoteOutage(node: Named): Evidence[] {
-  const { agent, engine } = node.observation;
+  const { agent, engine, partial } = node.observation;
   const logs = ['corosync', 'ringmaster-pmxcfs'].flatMap((unit) => quoteLog(node, unit));
-  if (engine.state !== 'known' || engine.value.state.kind === 'down') return logs;
+  if (engine.state !== 'known' || engine.value.state.kind === 'down' || valueOf(partial)?.lacksVotes) return logs;
   const { members, quorum } = engine.value;
   const status = [
     `Quorate: ${quorum.quorate ? 'Yes' : 'No'}`,

@@ -1,6 +1,7 @@
 /** Says which resources and guests run where, over all partitions of a cluster. Pure. */
 import { hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import { STAND_IN_ID } from '../observation/partial-facts.ts';
 import { listClones } from './clones.ts';
 import type { Facts } from './facts.ts';
 import type { Partition } from './partitions.ts';
@@ -39,7 +40,7 @@ function sightResources(partition: Pick<Partition, 'nodeIds'> & Parameters<typeo
   if (status === null || status.value.dc === null) return [];
   const isInside = (name: string): boolean => {
     const nodeId = status.value.nodes.find((node) => node.name === name)?.nodeId ?? null;
-    return nodeId === null || partition.nodeIds.includes(nodeId);
+    return nodeId === null || nodeId === STAND_IN_ID || partition.nodeIds.includes(nodeId);
   };
   const placements = status.value.resources.map(({ id, isClone, isFenceDevice, nodes, promotedOn, state }) => ({
     id,

@@ -53,9 +53,14 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
     return `${index === 0 ? 'Link' : 'link'} ${link} is down on ${names}`;
   });
   const empty = ports.flatMap((port) => {
-    const device = findStatus(cluster, port)?.emptyDevice;
-    return device === undefined ? [] : { ...port, device };
+    const { emptyDevice: device, uplinkFault } = findStatus(cluster, port) ?? {};
+    return device === undefined || uplinkFault !== undefined ? [] : { ...port, device };
   });
+  const uplinks = ports.flatMap(({ link, node }) => {
+    const fault = findStatus(cluster, { link, node })?.uplinkFault;
+    return fault === undefined ? [] : { ...fault, node };
+  });
+  const uplinkCause = [...new Set(uplinks.map(({ node, title }) => `${title} on ${node}.`))].join(' ');
   const shut = ports.filter((port) => findStatus(cluster, port)?.isShutDown === true);
   const cabled = ports.filter((port) => !shut.includes(port) && findStatus(cluster, port)?.emptyDevice === undefined);
   const shutNics = shut.map((port) => `${listed(listNics(cluster, port))} on ${port.node}`);
@@ -63,6 +68,7 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
   const unplugged = cabled.filter((port) => listNics(cluster, port).length > 0);
   const devices = listed([...new Set(empty.map(({ device, node }) => `${device} on ${node}`))]);
   const advice = [
+    ...new Set(uplinks.map((fault) => fault.advice)),
     empty.length > 0 &&
       `No NIC is attached to ${devices}. Compare the ports in the network configuration with "ip link": a NIC may have a new name.`,
     shut.length > 0 && `Bring ${listed([...new Set(shutNics)])} up again.`,
@@ -71,13 +77,16 @@ export function describeDeadPorts(cluster: ClusterFacts, ports: readonly Port[])
         ? `Check the cable and the switch port of ${namePorts(cluster, cabled)}.`
         : `Check the cable, the switch port and the firewall rules of ${namePorts(cluster, cabled)}.`),
   ];
+  const where = isOneNode
+    ? `Links ${listed(ports.map(({ link }) => `${link}`))} are down on ${ports[0]?.node}.`
+    : `${clauses.join(', and ')}.`;
   return {
-    detail: isOneNode
-      ? `Links ${listed(ports.map(({ link }) => `${link}`))} are down on ${ports[0]?.node}.`
-      : `${clauses.join(', and ')}.`,
+    detail: `${uplinkCause} ${where}`.trim(),
+    uplinkCause,
     ports,
     links: byLink.map(([link]) => link),
     evidence: [
+      ...uplinks.map(({ evidence: text, node }) => ({ node, text })),
       ...empty.map(({ device, link, node }) => ({
         node,
         text: `No NIC is attached to ${device}, which link ${link} uses.`,

@@ -113,9 +113,10 @@ function findLinksDown(facts: Facts): Occurrence[] {
     const isLocated = faulty.length > 0 && (pairs.length === 0 || !hasSuspect);
     const isLast = pairs.some(({ nodes }) => apart.has(nodes.join()));
     const state = isLocated && common.join() !== faulty.join() ? `is down on ${listed(faulty)}` : `${where} is down`;
-    const { evidence, remedy } = describeDeadPorts(cluster, ports);
+    const { evidence, remedy, uplinkCause } = describeDeadPorts(cluster, ports);
+    const message = `Link ${link} ${state}${isLast || pairs.length === 0 ? '' : '; the cluster is using another link'}.`;
     return {
-      message: `Link ${link} ${state}${isLast || pairs.length === 0 ? '' : '; the cluster is using another link'}.`,
+      ...(uplinkCause === '' ? { message } : { message: uplinkCause, detail: message }),
       nodes: isLocated ? faulty : common,
       ports,
       links: [link],

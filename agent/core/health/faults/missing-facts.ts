@@ -12,6 +12,7 @@ import type { Facts, HostFacts } from '../cluster/facts.ts';
 
 /** The nodes that nobody sees may well have quorum among themselves. */
 export function isQuorumUnknown({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): boolean {
+  if (cluster.lacksVotes) return !cluster.quorum.quorate;
   const countVotes = (some: Facts['nodes']): number => some.reduce((sum, { votes }) => sum + votes, 0);
   const unknown = nodes.filter(({ role }) => role === 'unknown');
   const unnamed = cluster.quorum.quorate ? 0 : (cluster.unnamedVotes ?? 0);

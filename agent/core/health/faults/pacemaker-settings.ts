@@ -9,6 +9,7 @@ import type { FixStep } from '../finding.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { fencingSetupOf } from '../observation/fencing.ts';
 import { hasAgent, isQuorateHost, runsDaemon } from '../observation/host-state.ts';
+import { STAND_IN_ID } from '../observation/partial-facts.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { CibFencing } from '../observation/settings.ts';
 import { confOf, onDemand, seenOn, type Entry, type Seen } from './on-demand.ts';
@@ -43,7 +44,8 @@ const setOption = ({ name: node }: HostFacts, id: string, name: string, value: s
 });
 
 const nodesDiffer = onCib('Pacemaker’s nodes do not match corosync.conf.', ({ facts, host }) => {
-  const known = valueOf(host.observation.pacemaker)?.nodes.filter(({ nodeId }) => nodeId !== null) ?? [];
+  const known =
+    valueOf(host.observation.pacemaker)?.nodes.filter(({ nodeId }) => nodeId !== null && nodeId !== STAND_IN_ID) ?? [];
   const stale = known.filter(({ nodeId }) => !facts.nodes.some((node) => node.nodeId === nodeId));
   // Without a name in corosync.conf, Pacemaker takes the host name.
   const written = confOf(host).nodelist;

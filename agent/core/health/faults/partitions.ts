@@ -58,7 +58,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
         message: describeSplit(quorate.map(namesIn).sort((a, b) => b.length - a.length)),
         evidence: quorate.map((partition) => ({
           node: reporterOf(partition),
-          text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
+          text: `Quorate${facts.cluster.lacksVotes ? '' : ` with ${partition.votes.total} of ${partition.votes.expected} expected votes`}. Members: ${namesIn(partition).join(', ')}.`,
         })),
         remedy: {
           text: 'The repair lets you choose the side to keep, and stops the other one safely.',
@@ -100,6 +100,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
         // Our agent runs no file without a provider, and reports an engine that is down with no votes.
         ({ observation }) =>
           !hasAgent(observation) &&
+          valueOf(observation.partial)?.lacksVotes !== true &&
           corosyncMajorOf(observation) !== 1 &&
           valueOf(observation.engine)?.quorum.quorum === 0,
       );

@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating } from '../cluster/guest-owners.ts';
+import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { isBooting } from '../cluster/proxmox-node.ts';
 import type { Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -23,6 +24,15 @@ const listStatuses = (facts: Facts) =>
     return status === null || isBooting(observation) ? [] : { name, ...status };
   });
 
+/** A partial capture has the storages from "pvesm status". */
+const listStorages = (facts: Facts) =>
+  facts.cluster.isPartial
+    ? listLiveNodes(facts).map(({ name, observation }) => ({
+        name,
+        storages: valueOf(observation.partial)?.storages ?? [],
+      }))
+    : listStatuses(facts);
+
 const mountStorage = (nodes: readonly string[], point: string): Remedy => ({
   text: `${point} is in /etc/fstab, but is not mounted. If the mount fails, check the connection to the storage.`,
   steps: nodes.map((node) => ({ node, title: `Mount ${point}`, command: `mount ${quote(point)}` })),
@@ -38,7 +48,7 @@ const STORAGE_INACTIVE: Fault = {
   fixSummary:
     '*Repair* mounts a directory that is in `/etc/fstab`. Otherwise `pvesm status` on that node prints the cause. If the node is not meant to have the storage, restrict the storage to the other nodes.',
   find(_hosts, facts) {
-    const inactive = listStatuses(facts).flatMap(({ name, storages }) =>
+    const inactive = listStorages(facts).flatMap(({ name, storages }) =>
       storages.flatMap((storage) => (storage.hasSharedDisks && storage.isActive === false ? { name, ...storage } : [])),
     );
     return [...Map.groupBy(inactive, ({ id, unmounted }) => `${id} ${unmounted}`).values()].flatMap((same) => {
@@ -46,8 +56,9 @@ const STORAGE_INACTIVE: Fault = {
       const { id, unmounted } = same[0];
       const nodes = same.map(({ name }) => name);
       const state = unmounted === undefined ? 'active' : 'mounted';
-      const text =
-        unmounted === undefined
+      const text = facts.cluster.isPartial
+        ? `"pvesm status" lists ${id} as inactive.`
+        : unmounted === undefined
           ? `pvestatd does not report ${id} in /etc/pve/.rrd.`
           : `/proc/mounts lacks ${unmounted}.`;
       return {

@@ -16,6 +16,7 @@ import type { Details, Evidence, Remedy } from '../finding.ts';
 import {
   corosyncMajorOf,
   hasSystemd,
+  quoteStop,
   runsDaemon,
   managerOfHost,
   runningKeysOf,
@@ -44,6 +45,7 @@ function describeStart(facts: Facts, host: HostFacts): Remedy {
   const { name, observation } = host;
   if (
     observation.software.state === 'known' &&
+    observation.partial === undefined &&
     corosyncMajorOf(observation) === null &&
     valueOf(observation.units)?.['corosync'] === undefined
   )
@@ -95,8 +97,8 @@ function quoteFailure(
   return quote === undefined ? {} : { quote };
 }
 
-const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
-  hosts.map(({ name }) => ({ node: name, text }));
+const seenOn = (hosts: readonly HostFacts[], daemon: string, text: string): Evidence[] =>
+  hosts.map(({ name, observation }) => ({ node: name, text: quoteStop(observation, daemon) ?? text }));
 
 const hasQDevice = ({ diskConf }: Observation): boolean | null =>
   diskConf.state === 'known' ? deviceOf(diskConf.value) !== null : null;
@@ -146,7 +148,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     ...OUTAGE,
     id: 'stopped',
     check: 'quorum',
-    needs: ['processes'],
+    needs: [],
     during: ['restart'],
     explains: ['node-failed', 'node-absent'],
     explanation: 'Corosync is not running on a node.',
@@ -170,7 +172,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         onNodes(some, (names) => ({
           message: `Corosync is not running on ${names}.`,
           evidence: [
-            ...seenOn(some, 'No corosync process was found.'),
+            ...seenOn(some, 'corosync', 'No corosync process was found.'),
             ...some.flatMap((host) => quoteLog(host, 'corosync')),
           ],
           ...quoteFailure(some, 'corosync'),
@@ -185,7 +187,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     id: 'pacemaker-stopped',
     healthCheck: 'too',
     check: 'recovery',
-    needs: ['processes'],
+    needs: [],
     during: ['restart'],
     explains: ['ha-stopped'],
     explanation:
@@ -200,14 +202,16 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         .filter((host) => nodeOf(host) !== undefined && nodeOf(host)?.isChanging !== true)
         .filter(
           ({ observation: host }) =>
-            managerOfHost(host) === 'pacemaker' && runsDaemon(host, 'corosync') && !runsDaemon(host, 'pacemakerd'),
+            managerOfHost(host) === 'pacemaker' &&
+            runsDaemon(host, 'corosync') !== false &&
+            runsDaemon(host, 'pacemakerd') === false,
         );
       return onNodes(stopped, (names) => ({
         message: `Pacemaker is not running on ${names}.`,
         detail: 'Resources cannot run there, and failover may be blocked.',
         severity: stopped.every((host) => nodeOf(host)?.inStandby === true) ? 'warning' : 'error',
         evidence: [
-          ...seenOn(stopped, 'corosync is running, but pacemakerd is not.'),
+          ...seenOn(stopped, 'pacemakerd', 'corosync is running, but pacemakerd is not.'),
           ...stopped.flatMap((host) => quoteLog(host, 'pacemaker')),
         ],
         remedy:
@@ -238,7 +242,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
           detail: 'No guest can be started or changed there.',
           nodes: [name],
           evidence: [
-            { node: name, text: 'No running pmxcfs serves /etc/pve.' },
+            { node: name, text: quoteStop(observation, 'pmxcfs') ?? 'No running pmxcfs serves /etc/pve.' },
             ...quoteLog({ name, observation }, 'pve-cluster'),
           ],
           ...quoteFailure([{ name, observation }], 'pve-cluster'),

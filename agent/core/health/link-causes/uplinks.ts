@@ -2,18 +2,20 @@
 import { listed } from '../../conf/named-node.ts';
 import type { LinkFault, NetworkEvidence, Nic } from './evidence.ts';
 
+type Devices = Pick<NetworkEvidence, 'nics' | 'stacks'>;
+
 export const GUEST_PORT = /^(tap|veth|fwpr|fwln|vnet)/;
 
 /** The kernel nests at most eight devices (MAX_NEST_DEV). */
 const MAX_DEPTH = 8;
 
-const findNic = ({ nics }: NetworkEvidence, wanted: string | null): Nic | undefined =>
+const findNic = ({ nics }: Devices, wanted: string | null): Nic | undefined =>
   nics.find(({ altNames, name }) => name === wanted || altNames.includes(wanted ?? ''));
 
-const findStack = ({ stacks }: NetworkEvidence, name: string) => stacks.find(({ device }) => device === name);
+const findStack = ({ stacks }: Devices, name: string) => stacks.find(({ device }) => device === name);
 
 /** The device at or below this one that has no uplink. One that is down is a fault of its own. */
-function findEmpty(network: NetworkEvidence, nic: Nic | undefined, depth = 0): Nic | undefined {
+function findEmpty(network: Devices, nic: Nic | undefined, depth = 0): Nic | undefined {
   if (nic?.isUp !== true || depth > MAX_DEPTH) return undefined;
   const stack = findStack(network, nic.name);
   const members = network.nics.filter(
@@ -26,7 +28,7 @@ function findEmpty(network: NetworkEvidence, nic: Nic | undefined, depth = 0): N
 }
 
 /** A bond or VLAN is not created without its NICs, so these are the ones to name. */
-function listMissing(network: NetworkEvidence, names: readonly string[], depth = 0): string[] {
+function listMissing(network: Devices, names: readonly string[], depth = 0): string[] {
   return names.flatMap((name) => {
     if (findNic(network, name) !== undefined || depth > MAX_DEPTH) return [];
     const lower = findStack(network, name)?.ports ?? /^.+(?=\.\d+$)/.exec(name) ?? [];
@@ -36,14 +38,14 @@ function listMissing(network: NetworkEvidence, names: readonly string[], depth =
 }
 
 /** Nothing brings up a NIC that the configuration does not know. */
-const listUnused = (network: NetworkEvidence): string[] =>
+const listUnused = (network: Devices): string[] =>
   network.nics.flatMap(({ isUp, mac, master, name, parent }) =>
     isUp || mac === null || master !== null || parent !== null || GUEST_PORT.test(name) || findStack(network, name)
       ? []
       : name,
   );
 
-export function findMissingUplink(network: NetworkEvidence, device: string): LinkFault | null {
+export function findMissingUplink(network: Devices, device: string): LinkFault | null {
   const empty = findEmpty(network, findNic(network, device));
   const { file = null, ports = [] } = (empty && findStack(network, empty.name)) ?? {};
   if (empty === undefined) return null;

@@ -40,7 +40,12 @@ export function runningKeysOf({ runningConf }: Pick<Observation, 'runningConf'>)
 
 /** `daemon` is the name of a process, such as `pacemakerd`. */
 export const runsDaemon = (host: Observation, daemon: string): boolean | null =>
-  (daemon === 'corosync' && runningKeysOf(host).size > 0) || (valueOf(host.processes)?.includes(daemon) ?? null);
+  (daemon === 'corosync' && runningKeysOf(host).size > 0) ||
+  (valueOf(host.processes)?.includes(daemon) ?? valueOf(host.partial)?.daemons[daemon]?.runs ?? null);
+
+/** The error by which a report or a post shows that the daemon is not running. */
+export const quoteStop = ({ partial }: Observation, daemon: string): string | undefined =>
+  valueOf(partial)?.daemons[daemon]?.sign;
 
 /** False also when that is unknown. Use `runsDaemon` where the difference matters. */
 export const runsCorosync = (host: Observation): boolean => runsDaemon(host, 'corosync') === true;
@@ -69,6 +74,7 @@ export function managerOfHost(host: Observation): AdoptedManager {
     packageOf(host, 'pve-cluster') !== null ||
     valueOf(host.partial)?.isProxmox === true;
   if (!hasAgent(host) && (isInstalled || host.pmxcfs.state === 'known')) return 'proxmox';
+  if (quoteStop(host, 'pacemakerd') !== undefined) return 'pacemaker';
   return runsDaemon(host, 'pacemakerd') === true || packageOf(host, 'pacemaker') !== null ? 'pacemaker' : 'plain';
 }
 
@@ -77,6 +83,7 @@ export const isProxmox = (host: Observation): boolean => managerOfHost(host) ===
 /** The package alone does not make a Pacemaker cluster. Our agent switches HA off by disabling the service, and keeps the CIB. */
 export const usesPacemaker = (host: Observation): boolean =>
   runsPacemaker(host) ||
+  quoteStop(host, 'pacemakerd') !== undefined ||
   (managerOfHost(host) === 'pacemaker' &&
     valueOf(host.cib)?.hasResources === true &&
     !(hasAgent(host) && valueOf(host.units)?.['pacemaker']?.boot !== 'enabled'));

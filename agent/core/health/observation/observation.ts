@@ -21,6 +21,7 @@ import type { Constraints, FailureLog, ResourceDetails, SchedulerForecast, Statu
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
 import type { OnDemandValues } from './on-demand.ts';
 import type { OutcomeValues } from './outcomes.ts';
+import type { PartialFacts } from './partial-facts.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
 
@@ -201,19 +202,6 @@ export interface AgentFacts {
   readonly acknowledged?:
     | readonly { readonly fault: string; readonly node: string; readonly atMs: number }[]
     | undefined;
-}
-
-/** These facts are derived from a report or pasted status output, which does not state them directly. */
-interface PartialFacts {
-  readonly isProxmox: boolean;
-  readonly major: 1 | 2 | 3 | null;
-  /** Status output may show only some links, so this needs a whole corosync.conf. */
-  readonly hasAllLinks: boolean;
-  /** The links as corosync-cfgtool has listed them. */
-  readonly links: readonly {
-    readonly link: number;
-    readonly peers: readonly { readonly nodeId: number; readonly connected: boolean }[];
-  }[];
 }
 
 export interface Installation {

@@ -38,6 +38,8 @@ export interface StatusDetails {
   readonly exhausted?: readonly { readonly resource: string; readonly node: string }[];
   /** All fail counts above 0. */
   readonly failCounts?: readonly { readonly resource: string; readonly node: string; readonly count: number }[];
+  /** The status was read from a text that has failed actions, but no fail counts. */
+  readonly lacksFailCounts?: true;
   /** The nodes that Pacemaker itself keeps free of resources: for their health attributes, or after an action with on-fail=standby. */
   readonly excluded?: Readonly<Record<string, 'unhealthy' | 'on-fail'>>;
   /** The tickets that are granted, and not in standby. */

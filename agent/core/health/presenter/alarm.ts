@@ -167,7 +167,12 @@ export function composeAlarm(situation: Situation): Alarm {
     ...leadOf(
       ({ check, impact, workloads = [] }) => check === 'workloads' && impact === 'service' && workloads.length === 0,
     ),
-    ...(unknown.length > 0 ? unknown : describeNodes(facts.nodes.filter(({ status }) => status.state === 'unknown'))),
+    ...(unknown.length > 0
+      ? [
+          ...leadOf(({ fault, nodes }) => fault === 'no-quorum' && facts.isPartial === true && nodes.length > 0),
+          ...unknown,
+        ]
+      : describeNodes(facts.nodes.filter(({ status }) => status.state === 'unknown'))),
     // The administrator must know these before acting on any other fault.
     ...leadOf(({ id }) => id === 'split-brain'),
     ...leadOf(({ id }) => id === 'forced-quorum'),

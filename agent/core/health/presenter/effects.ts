@@ -40,7 +40,8 @@ function describeDataRisk({ fault }: Finding, cluster: ShownCluster): string {
 }
 
 function describeHalt(cluster: ShownCluster): string {
-  if (cluster.facts.hasFiles) return 'No guest can be started, migrated or changed.';
+  const where = cluster.facts.isPartial ? ' on a node without quorum' : '';
+  if (cluster.facts.hasFiles) return `No guest can be started, migrated or changed${where}.`;
   const stopped = cluster.topology?.stopped ?? [];
   if (stopped.length > 0) return `${listNames(stopped)} ${isOrAre(stopped)} not running.`;
   const running = listRunning([], cluster);
@@ -50,6 +51,8 @@ function describeHalt(cluster: ShownCluster): string {
 }
 
 function describeTolerance({ facts, health }: ShownCluster): string {
+  if (facts.lacksVotes || (facts.isPartial && !facts.quorum.quorate))
+    return 'The files do not show how many more nodes may fail.';
   const critical = health.survives === 0 ? listCriticalNodes(facts) : [];
   const needed = critical.map(({ name }) => name);
   if (needed.length === 0) return `Quorum now tolerates ${counted(health.survives, 'node failure')}.`;
@@ -75,7 +78,8 @@ function describeSpareLinks({ links = [], ports = [] }: Finding, cluster: ShownC
 
 function describeQuorumRisk(found: Finding, cluster: ShownCluster): string {
   const { fault, nodes } = found;
-  if (cluster.health.level === 'read-only') return describeHalt(cluster);
+  const isHalted = cluster.facts.isPartial === true && !cluster.facts.quorum.quorate;
+  if (cluster.health.level === 'read-only' || isHalted) return describeHalt(cluster);
   if (fault === 'forced-quorum' || fault === 'forked-nodelist')
     return 'The other nodes can have quorum at the same time, and start the same workloads.';
   if (fault === 'witness-no-vote' || areOut(nodes, cluster)) return describeTolerance(cluster);

@@ -41,7 +41,8 @@ function rateTrouble({ answered, down, faults, membership, willReset }: Rated): 
   if (level === 'unreachable') return { level, label };
   if (answered.some(({ id }) => id === 'split-brain')) return { level: 'split-brain', label: 'Split brain' };
   const unknown = answered.find(({ id }) => id === 'state-unknown');
-  if (unknown !== undefined) return { level: 'at-risk', label: unknown.summary ?? 'Unknown' };
+  const seen = answered.find(({ fault: own }) => own === 'no-quorum');
+  if (unknown !== undefined) return { level: 'at-risk', label: unknown.summary ?? seen?.summary ?? 'Unknown' };
   const [worst] = faults;
   const isDown = worst?.impact === 'service' && worst.severity === 'error' && !willReset;
   if (isWorse(level, 'notice'))

@@ -32,6 +32,10 @@ END { print "processors:", count }' "$@"`;
 const findUnmounted = ({ abilities, isShared, path }: Storage, unmounted: readonly string[]): string | undefined =>
   isShared && abilities.isSharedByHand ? unmounted.find((point) => `${path}/`.startsWith(`${point}/`)) : undefined;
 
+export const hasSharedDisks = ({ abilities, content, isShared }: Storage): boolean =>
+  isShared &&
+  (content.length === 0 ? !abilities.isForBackupsOnly : content.some((type) => /^(images|rootdir)$/.test(type)));
+
 export function readNodeStatus(text: string): NodeStatus {
   const numberOf = (pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? Number.NaN);
   const fieldOf = (name: string): number => numberOf(new RegExp(`^${name}: (\\d+)$`, 'm'));
@@ -62,14 +66,12 @@ export function readNodeStatus(text: string): NodeStatus {
   const storages = readStorages(text.match(/(?<=^storage\.cfg:).*/gm)?.join('\n') ?? '')
     .filter(({ isDisabled, nodes }) => !isDisabled && (nodes.length === 0 || nodes.includes(node)))
     .map((storage): StorageStatus => {
-      const { abilities, content, id, isShared } = storage;
+      const { id } = storage;
       const point = findUnmounted(storage, unmounted);
       const isActive = point === undefined && rate(id);
-      const hasDisks =
-        content.length === 0 ? !abilities.isForBackupsOnly : content.some((type) => /^(images|rootdir)$/.test(type));
       return {
         id,
-        hasSharedDisks: isShared && hasDisks,
+        hasSharedDisks: hasSharedDisks(storage),
         ...(isActive !== undefined && { isActive }),
         ...(point !== undefined && { unmounted: point }),
       };

@@ -147,6 +147,8 @@ export function readCfgTool(output: string, nodeIds: readonly number[] = []): To
     if (number !== undefined && reachable > 0) {
       const path = open(Number(number));
       path.address = own;
+      // A post may have the output of -s before this one.
+      path.peers = path.peers.filter(({ nodeId }) => nodeId !== reachable);
       path.peers.push({ nodeId: reachable, connected: flags.includes(' connected'), address });
     }
     if (link === undefined) continue;

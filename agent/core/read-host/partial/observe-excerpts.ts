@@ -1,21 +1,18 @@
-/** Turns reports and pasted status output into observations. Every fact that they lack stays unknown. Pure. */
-import { isOldDialect, model, parse, type CorosyncConf } from '../../conf/index.ts';
+/** Turns reports and pasted status output into the observations of their hosts, and lists what it has not used. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
-import { isExample, toMembers } from '../../health/observation/configured-cluster.ts';
-import { absent, known, NOT_COLLECTED, unreadable, valueOf } from '../../health/observation/observation.ts';
+import { isExample } from '../../health/observation/configured-cluster.ts';
 import type { Observation } from '../../health/observation/observation.ts';
-import type { Major } from '../../health/observation/versions.ts';
+import { isStandInId, STAND_IN_ID } from '../../health/observation/partial-facts.ts';
 import type { Excerpt } from '../../intake/reports.ts';
+import type { ToolOutput } from '../../intake/tool-outputs.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { nodeId } from '../../totem/ids.ts';
-import { describeEngine } from '../observation/read-engine.ts';
-import { readObservation } from '../observation/read-observation.ts';
-import { readCfgTool, type QuorumTool } from '../observation/read-tools.ts';
-import { toAnswers } from './report-answers.ts';
-import { listSentHosts, type SentConf } from './sent-hosts.ts';
-import { fieldOf, findLocalId, findMemberships, groupByCluster, listNodes, readConf, readHost } from './sent-nodes.ts';
-import type { Node, ReadHost } from './sent-nodes.ts';
+import { dateOf, findMemberships, type PlacedHost } from './memberships.ts';
+import { observeHost, type Cluster } from './observe-host.ts';
+import { findDevices, outputsOf } from './report-answers.ts';
+import { isOfCluster, listSentHosts, type SentConf } from './sent-hosts.ts';
+import { findLocalId, findNode, groupByCluster, listNodes, readConf, readHost, withNamedNodes } from './sent-nodes.ts';
+import { UNNAMED_NODE, type ReadHost } from './sent-nodes.ts';
 
 interface PartialHost {
   readonly name: string;
@@ -35,19 +32,10 @@ export interface PartialCapture {
 const MAX_HOSTS = 64;
 const MAX_NODES = 256;
 const MAX_OUTPUTS = 1_000;
+const MAX_UNUSED = 200;
 /** A file for 256 nodes with eight links is smaller. A damaged one is parsed many times. */
 const MAX_CONF_LENGTH = 128 * 1024;
-const NO_CONF = model(parse(''));
 export const UNNAMED_CLUSTER = 'Unnamed cluster';
-
-/** These facts are the same for all hosts of one cluster. */
-interface Cluster {
-  readonly hosts: readonly ReadHost[];
-  readonly name: string;
-  readonly file: SentConf | undefined;
-  readonly conf: CorosyncConf | null;
-  readonly nodes: readonly Node[];
-}
 
 const newestOf = (confs: readonly SentConf[]): SentConf | undefined =>
   confs
@@ -56,7 +44,7 @@ const newestOf = (confs: readonly SentConf[]): SentConf | undefined =>
     )
     .at(-1);
 
-function describeCluster(hosts: readonly ReadHost[], free: readonly SentConf[]): Cluster {
+function describeCluster(hosts: readonly ReadHost[], free: readonly SentConf[], firstId: number): Cluster {
   const ownName = hosts.find(({ clusterName }) => clusterName !== null)?.clusterName ?? null;
   const fitting = free.filter(
     ({ text }) => ownName === null || (readConf(text).totem.clusterName ?? ownName) === ownName,
@@ -65,134 +53,135 @@ function describeCluster(hosts: readonly ReadHost[], free: readonly SentConf[]):
   const running = hosts.find(({ cmap }) => cmap.size > 0)?.conf;
   const conf = running ?? (file === undefined ? null : readConf(file.text));
   const name = ownName ?? conf?.totem.clusterName ?? UNNAMED_CLUSTER;
-  return { hosts, name, file, conf, nodes: listNodes(conf, hosts) };
+  const nodes = listNodes(conf, hosts);
+  const isWhole = Boolean(conf?.nodelist.length) && file?.isFragment !== true;
+  return { hosts, name, file, conf, nodes: isWhole ? nodes : withNamedNodes(nodes, hosts, firstId) };
 }
 
-/** Corosync 3 prints the ring id with a dot, and calls its rings links. */
-function findMajor({ file, hosts }: Cluster): Major | null {
-  const texts = hosts.flatMap(({ linksText, quorumText }) => [linksText, quorumText]).join('\n');
-  if (/^(?:LINK ID|Ring ID:\s+\w+\.|Local node ID \d+,)/m.test(texts)) return 3;
-  return /^RING ID/m.test(texts) || isOldDialect(file?.text ?? '') ? 2 : null;
-}
+const tellsState = ({ outputs, quorumText, roster, stopped }: ReadHost): boolean =>
+  (quorumText !== '' || roster !== null || stopped.length > 0) && !outputs.some(({ kind }) => kind === 'standalone');
 
-/** Only `pvecm` prints the name of the cluster, and node ids in hexadecimal without being asked. */
-const isProxmoxOutput = ({ outputs, source }: ReadHost): boolean =>
-  source === 'pvereport' ||
-  outputs.some(
-    ({ command, text }) => /pvecm|\/etc\/pve/.test(command) || /^(?:Config Version:|Node ID:\s+0x)/m.test(text),
-  );
-
-/** Without corosync.conf, the table of members still shows a QDevice and its votes. */
-function findDevice(conf: CorosyncConf | null, hosts: readonly ReadHost[]): CorosyncConf['quorum']['device'] {
-  const [, given = '0', most = given] = hosts.flatMap(
-    ({ quorumText }) => /^(?:0x0+|0)\s+(\d+)\s+Qdevice(?: \(votes (\d+)\))?/m.exec(quorumText) ?? [],
-  );
-  if (conf?.quorum.device) return conf.quorum.device;
-  return most === '0' ? null : { host: '(address unknown)', port: 0, algorithm: '', votes: Number(most) };
-}
-
-function observeHost(host: ReadHost, cluster: Cluster, tool: QuorumTool | undefined, nowMs: number): PartialHost | [] {
-  const { failure, linksText, parts, quorumText, source } = host;
-  const conf = host.conf?.nodelist.length ? host.conf : cluster.conf;
-  const nodes = conf === cluster.conf ? cluster.nodes : listNodes(conf, cluster.hosts);
-  const localId = findLocalId(host, nodes);
-  const own = nodes.find((node) => node.nodeId === localId);
-  if (own === undefined || isExample(nodes)) return [];
-  // A prompt may be shortened or made up, so it must not differ from the name of the node.
-  const nodeName = own.name ?? own.addresses[0]?.address ?? `node ${own.nodeId}`;
-  const name = source === 'status output' ? nodeName : (host.hostname ?? nodeName);
-
-  const answers = toAnswers(parts, host.cmap);
-  for (const { isFragment, isShared, text } of host.confs)
-    if (!isFragment) answers.set(isShared ? 'tree-conf' : 'conf', { kind: 'said', code: 0, text });
-  const read = readObservation(answers, nowMs);
-  const unknown = unreadable(failure ?? NOT_COLLECTED, nowMs);
-  const isStopped = valueOf(read.processes)?.includes('corosync') === false;
-  const major = findMajor(cluster);
-  const transports = cluster.hosts.flatMap(
-    (other) => fieldOf(other.quorumText, 'Transport') ?? /, transport (\w+)/.exec(other.linksText)?.[1] ?? [],
-  );
-  const versions = [quorumText, ...cluster.hosts.map((other) => other.quorumText)].flatMap(
-    (text) => fieldOf(text, 'Config Version') ?? [],
-  );
-  const settings = {
-    clusterName: cluster.name,
-    configVersion: (host.cmap.size > 0 ? null : Number(versions[0])) || (conf?.totem.configVersion ?? 0),
-    transport: transports[0] ?? conf?.totem.transport ?? (conf !== null && major === 3 ? 'knet' : ''),
+/** Finds the node of each host, and joins the hosts of one node. The status of HA is the same on all members, so any of them may carry it. */
+function placeHosts({ hosts, nodes }: Cluster): { placed: PlacedHost[]; rest: ReadHost[] } {
+  const [alone] = nodes.filter(({ name }) => name === UNNAMED_NODE);
+  const findOwn = (host: ReadHost): number | undefined => {
+    const nodeId = findLocalId(host, nodes) ?? (hosts.length === 1 ? alone?.nodeId : undefined);
+    // A name alone makes no host a node of a cluster.
+    const isNode = nodeId !== undefined && (!isStandInId(nodeId) || tellsState(host) || nodes.length > 1);
+    return isNode && nodes.some((node) => node.nodeId === nodeId) ? nodeId : undefined;
   };
-  const ids = nodes.map((node) => node.nodeId);
-  const toolLinks = readCfgTool(linksText, conf === null ? [] : ids);
-  const base = conf ?? NO_CONF;
-  const engine =
-    tool &&
-    describeEngine(
-      { cmap: new Map(), tool, knet: [], toolLinks, major, needsProvider: false },
-      { ...base, nodelist: nodes, quorum: { ...base.quorum, device: findDevice(conf, cluster.hosts) } },
-    );
-  const faults = toolLinks.flatMap(({ fault, link }) => (fault === null ? [] : { link, fault }));
-  const isProxmox = cluster.hosts.some(isProxmoxOutput);
-  const hasAllLinks = Boolean(conf?.nodelist.length) && cluster.file?.isFragment !== true;
-  const members = toMembers(nodes, own.nodeId);
-  const observation: Observation = {
-    ...read,
-    partial: known({ isProxmox, major, hasAllLinks, links: toolLinks }, nowMs),
-    system: known({ hostname: name, os: '', hasSystemd: true }, nowMs),
-    configured: known({ ...settings, engine: 'corosync', localNode: nodeId(own.nodeId), members }, nowMs),
-    engine: engine ? known({ ...engine, ...settings }, nowMs) : isStopped ? absent(nowMs) : unknown,
-    ringFaults: toolLinks.length > 0 ? known(faults, nowMs) : unreadable(NOT_COLLECTED, nowMs),
-    statistics: unreadable(NOT_COLLECTED, nowMs),
-    ...(isProxmox && {
-      pacemaker: absent(nowMs),
-      proxmoxHa: unreadable(NOT_COLLECTED, nowMs),
-      guests: unreadable(NOT_COLLECTED, nowMs),
-    }),
+  const known = new Map(hosts.map((host) => [host, findOwn(host)]));
+  const findProxy = ({ roster, stopped: own }: ReadHost): number | undefined => {
+    if (roster === null || own.length > 0) return undefined;
+    const isIn = (nodeId: number | undefined): boolean =>
+      roster.nodes.some((entry) => entry.isMember === true && findNode(nodes, entry)?.nodeId === nodeId);
+    const agreeing = hosts.filter(({ tool }) => tool !== null && tool.quorate === (roster.isQuorate ?? true));
+    const speaker = findNode(nodes, { name: roster.speaker ?? '' })?.nodeId;
+    const isUnnamed = nodes.some(({ name }) => name === null) || roster.speaker === null;
+    const unknown = roster.isQuorate === false ? [] : hosts.filter(({ tool }) => tool === null);
+    const others = isUnnamed ? [...agreeing, ...unknown] : [];
+    const carriers = others.filter(({ stopped }) => stopped.length === 0).flatMap((host) => known.get(host) ?? []);
+    return agreeing.map((host) => known.get(host)).find(isIn) ?? speaker ?? carriers[0];
   };
-  return { name, observation, conf: (newestOf(host.confs) ?? cluster.file)?.text ?? null };
+  const byNode = Map.groupBy(hosts, (host) => known.get(host) ?? findProxy(host));
+  const placed = [...byNode].flatMap(([nodeId, same]): PlacedHost | [] => {
+    const own = same.filter((host) => known.get(host) !== undefined);
+    const [first] = [...own, ...same];
+    if (nodeId === undefined || first === undefined || isExample(nodes)) return [];
+    if (same.length === 1) return { ...first, nodeId, isProxy: own.length === 0 };
+    // What the node itself has printed comes last, and so counts where the outputs disagree.
+    const carried = same.flatMap((host) => (own.includes(host) ? [] : host.outputs.filter(isOfCluster)));
+    const outputs = [...carried, ...own.flatMap((host) => host.outputs)];
+    const localId = own.find((host) => host.localId !== null)?.localId ?? null;
+    const joined = readHost({ ...first, localId, outputs });
+    const hasChanged = [joined, ...same].some((host) => host.hasChanged);
+    return {
+      ...joined,
+      confs: first.confs.length > 0 ? first.confs : joined.confs,
+      hasChanged,
+      nodeId,
+      isProxy: own.length === 0,
+    };
+  });
+  return { placed, rest: isExample(nodes) ? [...hosts] : (byNode.get(undefined) ?? []) };
 }
 
-const nameOf = ({ hostname, localId, ownWord }: ReadHost): string =>
-  hostname ?? ownWord ?? (localId === null ? 'an unnamed node' : `node ${localId}`);
+const nameOf = ({ hostname, localId, ownWord, roster }: ReadHost): string =>
+  hostname ?? ownWord ?? (localId === null ? (roster?.speaker ?? 'an unnamed node') : `node ${localId}`);
 
-/** Begins a sentence about an output that cannot be used, so that the reader still learns its votes. */
-const describeVotes = ({ tool }: ReadHost): string =>
-  tool?.votes
-    ? `shows ${tool.votes.total} of ${tool.votes.expected} votes and ${tool.quorate ? '' : 'no '}quorum, but it `
-    : '';
-
-function whyUnused(host: ReadHost): string {
-  const { conf, failure, hostname, parts, source, tool } = host;
+function whyUnused({ conf, hostname, outputs, parts, source }: ReadHost): string {
   const subject = `The ${source}${hostname === null ? '' : ` of ${hostname}`}`;
+  if (outputs.some(({ kind }) => kind === 'standalone'))
+    return `${subject} is from a host that is in no cluster: pvecm finds no /etc/pve/corosync.conf.`;
   if (conf !== null && isExample(conf.nodelist)) return `${subject} has only the example configuration of Corosync.`;
   if (conf !== null && hostname !== null) return `${subject} has a corosync.conf that does not list this host.`;
-  if (failure !== null) return `${subject} only says "${failure}". Add the corosync.conf of that node.`;
-  if (source !== 'status output' && tool === null && parts.conf === undefined)
+  if (source !== 'status output' && parts.conf === undefined)
     return `${subject} has neither a corosync.conf nor the status of Corosync. The host may be in no cluster.`;
-  const votes = describeVotes(host);
-  return `${subject} ${votes}does not say which node it comes from. Copy all of it, including "Node ID" and "Membership information".`;
+  return `${subject} cannot be matched with a node. Add "corosync-quorumtool -s" or "pvecm status" from that host.`;
 }
 
-function listNotes(
-  { file, hosts }: Cluster,
-  outdated: readonly ReadHost[],
-  tools: ReadonlyMap<ReadHost, unknown>,
-): string[] {
+/** The outputs of a placed host that give no fact. */
+function listUnread(host: PlacedHost, { hosts }: Cluster): ToolOutput[] {
+  if (host.isProxy) return host.outputs.filter((output) => !isOfCluster(output) && output.kind !== 'conf');
+  const lacks = (kind: ToolOutput['kind']): boolean => hosts.every((other) => outputsOf(other, kind).length === 0);
+  return [
+    ...(findDevices(host).length === 0 ? [...outputsOf(host, 'addresses'), ...outputsOf(host, 'interfaces')] : []),
+    ...(lacks('storage-conf') ? outputsOf(host, 'storages') : []),
+    ...(lacks('storages') ? outputsOf(host, 'storage-conf') : []),
+    ...(host.pacemaker === null ? outputsOf(host, 'pacemaker') : []),
+    ...outputsOf(host, 'hosts').filter(({ isFragment }) => isFragment),
+  ];
+}
+
+function observeCluster(cluster: Cluster, placed: readonly PlacedHost[], nowMs: number) {
+  const { conf, file, nodes } = cluster;
+  const whole = conf?.nodelist.length && file?.isFragment === false ? { conf, text: file.text } : null;
+  const { outdated, partitions } = findMemberships(placed, nodes, whole);
+  const hosts = placed.map((host): PartialHost => {
+    const old = { confs: [], conf: null, linksText: '', pacemaker: null, ha: null, roster: null };
+    const current = outdated.includes(host) ? { ...host, ...old } : host;
+    const text = (newestOf(current.confs) ?? file)?.text ?? null;
+    return { ...observeHost(current, cluster, partitions.get(host), nowMs), conf: text };
+  });
   const note = (some: readonly ReadHost[], describe: (names: string) => string): string[] =>
     some.length === 0 ? [] : [describe(listed(some.map(nameOf)))];
-  const cut = hosts.filter((host) => host.tool !== null && !tools.has(host) && !outdated.includes(host));
-  return [
+  const current = placed.filter((host) => !outdated.includes(host));
+  const notes = [
     ...note(
-      hosts.filter((host) => host.hasChanged && !outdated.includes(host)),
+      current.filter(({ hasChanged }) => hasChanged),
       (names) => `The outputs of ${names} show several states, and only the last one is used.`,
     ),
     ...note(outdated, (names) => `The output of ${names} is older than the others, and is not used.`),
-    ...cut.map((host) => `The output of ${nameOf(host)} ${describeVotes(host)}lacks rows of "Membership information".`),
+    ...note(
+      current.filter(({ tool }) => tool?.members.length === 0),
+      (names) => `The output of ${names} lacks rows of "Membership information".`,
+    ),
     ...(file?.isFragment ? ['The copy of corosync.conf is incomplete or damaged, so only the editor checks it.'] : []),
   ];
+  return { hosts, notes, unread: placed.flatMap((host) => listUnread(host, cluster)) };
+}
+
+/** No rule takes these states of the HA manager or of an LRM. */
+const UNRATED_HA = /^(?:master|lrm) \S+ \((?:detected time drift|unable to read|lost_agent_lock).*/gm;
+
+function describeUnused(excerpts: readonly Excerpt[], unread: readonly ToolOutput[]): string[] {
+  const names = new Set([
+    ...unread.map(({ command, firstLine, lastLine }) => command || `lines ${firstLine} to ${lastLine}`),
+    ...excerpts.flatMap(({ outputs }) => outputs.flatMap(({ text }) => text.match(UNRATED_HA) ?? [])),
+    ...excerpts.flatMap(({ unused }) => unused),
+  ]);
+  const shown = [...names].slice(0, MAX_UNUSED).map((name) => name.slice(0, 120));
+  const more = names.size > shown.length ? `; and ${names.size - shown.length} more` : '';
+  return names.size === 0 ? [] : [`Not used: ${shown.join('; ')}${more}.`];
 }
 
 /** The error is for the user. `nowMs` stands for the time of every fact. */
 export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Result<PartialCapture, string> {
-  if (excerpts.reduce((sum, { outputs }) => sum + Math.max(1, outputs.length), 0) > MAX_OUTPUTS)
+  const countOutputs = ({ outputs, source }: Excerpt): number => (source === 'status output' ? outputs.length : 1);
+  if (
+    excerpts.some(({ outputs }) => outputs.length > MAX_OUTPUTS) ||
+    excerpts.reduce((sum, own) => sum + Math.max(1, countOutputs(own)), 0) > MAX_OUTPUTS
+  )
     return err(`The files have more than ${MAX_OUTPUTS} outputs. Keep only the last ones of each node.`);
   const confs = excerpts.flatMap(({ outputs, parts }) => [
     parts.conf ?? '',
@@ -200,32 +189,37 @@ export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Re
   ]);
   if (confs.some(({ length }) => length > MAX_CONF_LENGTH))
     return err('A copy of corosync.conf is larger than 128 KiB. Open it by itself in the editor.');
-  const { confs: free, hosts: sent } = listSentHosts(excerpts);
+  const { confs: free, hosts: sent, unplaced } = listSentHosts(excerpts);
   if (sent.length > MAX_HOSTS) return err(`A capture can have at most ${MAX_HOSTS} nodes.`);
   // The only copy beside the output of one host is the file of that host.
   const [only] = sent.length === 1 && free.length === 1 ? free : [];
   const all = sent
     .map((host) => readHost(host))
     .map((host) => (only && host.confs.length === 0 ? { ...host, confs: [only] } : host));
+  if (all.some(({ roster }) => (roster?.nodes.length ?? 0) > MAX_NODES))
+    return err(`The files name more than ${MAX_NODES} nodes.`);
   const hosts: PartialHost[] = [];
   const notes: string[] = [];
+  const unread = [...unplaced];
   const files = new Set<string | undefined>();
-  for (const group of groupByCluster(all)) {
-    const cluster = describeCluster(group, free);
+  const groups = groupByCluster(all).map((group) => ({ group, isRest: false }));
+  for (const [index, { group, isRest }] of groups.entries()) {
+    const cluster = describeCluster(group, isRest ? [] : free, STAND_IN_ID + 1 + index * 2 * MAX_NODES);
     if (cluster.nodes.length > MAX_NODES) return err(`The files name more than ${MAX_NODES} nodes.`);
-    const { outdated, tools } = findMemberships(group, cluster.nodes, cluster.file?.isFragment === false);
-    files.add(cluster.file?.text);
-    for (const host of group) {
-      const current = outdated.includes(host) ? { ...host, confs: [], conf: null, linksText: '' } : host;
-      const observed = [observeHost(current, cluster, tools.get(host), nowMs)].flat();
-      hosts.push(...observed);
-      if (observed.length === 0) notes.push(whyUnused(host));
-    }
-    notes.push(...listNotes(cluster, outdated, tools));
+    const { placed, rest } = placeHosts(cluster);
+    const observed = observeCluster(cluster, placed, nowMs);
+    if (placed.length > 0) files.add(cluster.file?.text);
+    hosts.push(...observed.hosts);
+    notes.push(...observed.notes);
+    unread.push(...observed.unread);
+    // A host that fits no node is shown by itself, so that its fault is not lost.
+    for (const host of rest)
+      if (isRest || !tellsState(host) || isExample(cluster.nodes)) notes.push(whyUnused(host));
+      else groups.push({ group: [{ ...host, confs: [], conf: null }], isRest: true });
   }
   if (hosts.length === 0) return err(notes[0] ?? 'The files have no status of a node.');
   if (free.some(({ text }) => !files.has(text)))
     notes.push('A copy of corosync.conf is not used, because it is older, incomplete or of another cluster.');
-  const date = all.flatMap(({ quorumText }) => fieldOf(quorumText, 'Date') ?? []).at(-1) ?? null;
-  return ok({ hosts, date, notes: [...new Set(notes)] });
+  const date = all.flatMap((host) => dateOf(host) ?? []).at(-1) ?? null;
+  return ok({ hosts, date, notes: [...new Set(notes), ...describeUnused(excerpts, unread)] });
 }

@@ -3,7 +3,9 @@ import { familyOf } from '../../conf/address.ts';
 import { shortName } from '../../health/observation/configured-cluster.ts';
 import type { Excerpt, ExcerptSource } from '../../intake/reports.ts';
 import type { ToolOutput } from '../../intake/tool-outputs.ts';
+import { readUnitStatus } from '../../tool-output/unit-status.ts';
 import { readCfgTool, readMemberRows, readQuorumTool, type QuorumTool } from '../observation/read-tools.ts';
+import { findStopped, listRunning } from './host-timeline.ts';
 
 export interface SentConf {
   readonly text: string;
@@ -45,7 +47,11 @@ const differ = (a: string | null, b: string | null): boolean =>
 /** Every new cluster begins with node 1, so the id alone does not identify a host. */
 function findHost(hosts: readonly SentHost[], found: SentHost): SentHost | undefined {
   const { hostname, localId, ownWord } = found;
-  const possible = hosts.filter((host) => !differ(host.hostname, hostname));
+  const possible = hosts.filter(
+    (host) =>
+      !differ(host.hostname, hostname) &&
+      (host.hostname !== null || localId !== null || !differ(host.ownWord, hostname)),
+  );
   // A host gets another id when it joins a cluster.
   const named = possible.find((host) => hostname !== null && host.hostname !== null);
   return (
@@ -55,10 +61,62 @@ function findHost(hosts: readonly SentHost[], found: SentHost): SentHost | undef
   );
 }
 
-/** `confs`: the copies of corosync.conf that no prompt assigns to a host. */
-export function listSentHosts(excerpts: readonly Excerpt[]): { hosts: SentHost[]; confs: SentConf[] } {
+/** Some outputs name their host even without a prompt. */
+function findHostName({ host, kind, text }: ToolOutput): string | null {
+  if (host !== null || kind === 'unit') return host ?? readUnitStatus(text).host;
+  const pattern = /^quorum No quorum on node '([\w.-]+)'|Last updated: [^\n\t]{24} on ([\w.-]+)$/m;
+  return kind === 'ha' || kind === 'pacemaker' ? (pattern.exec(text)?.slice(1).join('') ?? null) : null;
+}
+
+/** All members of a partition print the same. */
+export const isOfCluster = ({ kind }: ToolOutput): boolean => kind === 'ha' || kind === 'pacemaker' || kind === 'cib';
+
+const toHost = (outputs: ToolOutput[]): SentHost => ({
+  source: 'status output',
+  hostname: null,
+  localId: null,
+  ownWord: null,
+  outputs,
+  parts: {},
+});
+
+/** Gives the outputs that name no host to the only host, unless they may as well come from another one. Returns the rest. */
+function placeNameless(hosts: SentHost[], outputs: readonly ToolOutput[]): ToolOutput[] {
+  const { shared = [], own = [] } = Object.groupBy(outputs, (output) => (isOfCluster(output) ? 'shared' : 'own'));
+  const [only] = hosts.length === 1 ? hosts : [];
+  const running = [...(only?.outputs ?? []), ...shared].flatMap(listRunning);
+  const stopped = only?.outputs.flatMap((output) => findStopped(output) ?? []) ?? [];
+  const fits = (output: ToolOutput): boolean => {
+    const daemon = findStopped(output);
+    if (daemon !== null) return !running.includes(daemon);
+    const twins = [...own, ...(only?.outputs ?? [])].filter(
+      ({ command, kind }) => kind === output.kind && command === output.command,
+    );
+    return twins.length === 1 && !listRunning(output).some((other) => stopped.includes(other));
+  };
+  const placed = only === undefined ? [] : own.filter(fits);
+  only?.outputs.push(...placed);
+  // An error is from the past if the text goes on with the output that has worked.
+  const isSolved = (output: ToolOutput): boolean =>
+    outputs
+      .slice(outputs.indexOf(output))
+      .some((later) => listRunning(later).some((daemon) => daemon === findStopped(output)));
+  const failures = own.filter(
+    (output) =>
+      !placed.includes(output) && (findStopped(output) !== null || output.kind === 'standalone') && !isSolved(output),
+  );
+  // Two partitions have different DCs.
+  const byDc = Map.groupBy(shared, ({ text }) => /Current DC: (?!NONE)(\S+)/.exec(text)?.[1]);
+  const groups = byDc.size > 2 || !byDc.has(undefined) ? [...byDc.values()] : [shared];
+  hosts.push(...[...groups, failures].filter(({ length }) => length > 0).map(toHost));
+  return own.filter((output) => !placed.includes(output) && !failures.includes(output));
+}
+
+/** `confs`: the copies of corosync.conf that no prompt assigns to a host. `unplaced`: the other outputs of an unknown host. */
+export function listSentHosts(excerpts: readonly Excerpt[]) {
   const hosts: SentHost[] = [];
   const confs: SentConf[] = [];
+  const nameless: ToolOutput[] = [];
   const reportsFirst = excerpts.toSorted(
     (a, b) => Number(a.source === 'status output') - Number(b.source === 'status output'),
   );
@@ -72,10 +130,18 @@ export function listSentHosts(excerpts: readonly Excerpt[]): { hosts: SentHost[]
       continue;
     }
     for (const output of outputs) {
-      if (output.host === null && output.kind === 'conf') confs.push(toSentConf(output));
-      if (output.host === null && (output.kind === 'conf' || output.kind === 'failure')) continue;
-      const found: SentHost = { source, hostname: output.host, ...identify(output), outputs: [], parts: {} };
-      const host = findHost(hosts, found) ?? found;
+      const found: SentHost = { ...toHost([]), hostname: findHostName(output), ...identify(output) };
+      if (found.hostname === null && output.kind !== 'quorum' && output.kind !== 'links') {
+        if (output.kind === 'conf') confs.push(toSentConf(output));
+        else nameless.push(output);
+        continue;
+      }
+      // An output without a node id that contradicts an unnamed host comes from another one.
+      const stopped = findStopped(output);
+      const isOther = (host: SentHost): boolean =>
+        host.hostname === null && stopped !== null && host.outputs.flatMap(listRunning).includes(stopped);
+      const match = findHost(hosts, found);
+      const host = match === undefined || isOther(match) ? found : match;
       if (host === found) hosts.push(host);
       host.hostname ??= found.hostname;
       host.localId = found.localId ?? host.localId;
@@ -83,7 +149,7 @@ export function listSentHosts(excerpts: readonly Excerpt[]): { hosts: SentHost[]
       host.outputs.push(output);
     }
   }
-  return { hosts, confs };
+  return { unplaced: placeNameless(hosts, nameless), hosts, confs };
 }
 
 /** Holds the state of a host according to its most recent status output. */
@@ -94,7 +160,6 @@ export interface HostStatus {
   readonly rows: QuorumTool['members'];
   readonly quorumText: string;
   readonly linksText: string;
-  readonly failure: string | null;
   /** Its earlier outputs show another state. */
   readonly hasChanged: boolean;
 }
@@ -112,15 +177,14 @@ function isWholeTable(rows: QuorumTool['members'], tool: QuorumTool, text: strin
 export function readHostStatus({ localId, outputs }: SentHost): HostStatus {
   const stateOf = ({ kind, text }: ToolOutput): string | null => {
     const tool = kind === 'quorum' ? readQuorumTool(text) : null;
-    return kind === 'failure' ? kind : tool?.votes ? JSON.stringify([tool.quorate, tool.votes]) : null;
+    return tool?.votes ? JSON.stringify([tool.quorate, tool.votes]) : null;
   };
   const states = outputs.map(stateOf);
   const last = states.findLastIndex((state) => state !== null);
   const before = states.findLastIndex((state) => state !== null && state !== states[last]);
   const current = outputs.slice(before + 1).filter((output) => [null, localId].includes(identify(output).localId));
   const texts = current.flatMap(({ kind, text }) => (kind === 'quorum' ? text : []));
-  const failure = states[last] === 'failure' ? (outputs[last]?.text ?? null) : null;
-  const quorumText = (last >= 0 && failure === null ? outputs[last]?.text : texts.at(-1)) ?? '';
+  const quorumText = (last >= 0 ? outputs[last]?.text : texts.at(-1)) ?? '';
   const read = readQuorumTool(quorumText);
   const tables = [quorumText, ...texts].map(readMemberRows);
   const tool = read?.votes
@@ -128,6 +192,9 @@ export function readHostStatus({ localId, outputs }: SentHost): HostStatus {
     : null;
   // Only -s lists the nodes that are unreachable, and only -n the addresses of the others.
   const links = current.filter(({ kind }) => kind === 'links').map(({ text }) => text);
-  const linksText = links.findLast((text) => readCfgTool(text).some(({ peers }) => peers.length > 0)) ?? links.at(-1);
-  return { tool, rows: tables.flat(), quorumText, linksText: linksText ?? '', failure, hasChanged: before >= 0 };
+  const isByNode = (text: string): boolean => !/^(?:LINK|RING) ID/m.test(text);
+  const byLink = links.filter((text) => !isByNode(text));
+  const listed = byLink.findLast((text) => readCfgTool(text).some(({ peers }) => peers.length > 0)) ?? byLink.at(-1);
+  const linksText = `${listed ?? ''}${links.findLast(isByNode) ?? ''}`;
+  return { tool, rows: tables.flat(), quorumText, linksText, hasChanged: before >= 0 };
 }

@@ -1,16 +1,20 @@
-/** Lists the nodes that the files name, and gives each host the members that its outputs prove. Pure. */
+/** Lists the nodes that the files name, and finds the node of each host. Pure. */
 import { familyOf } from '../../conf/address.ts';
 import { model, parse, type ConfNode, type CorosyncConf } from '../../conf/index.ts';
 import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../../health/observation/configured-cluster.ts';
+import { isStandInId } from '../../health/observation/partial-facts.ts';
+import type { Daemon } from '../../intake/known-errors.ts';
 import { readCmap } from '../../tool-output/read-cmap.ts';
-import { majorityOf } from '../../quorum/majority.ts';
-import { readCfgTool, type QuorumTool } from '../observation/read-tools.ts';
+import { readCfgTool } from '../observation/read-tools.ts';
+import { findStopped, keepLastState } from './host-timeline.ts';
+import { readManagerStatus, type ManagerStatus } from './manager-status.ts';
 import { readHostStatus, toSentConf, type HostStatus, type SentConf, type SentHost } from './sent-hosts.ts';
 
 export type Node = ConfNode & { readonly nodeId: number };
 
-export interface ReadHost extends SentHost, HostStatus {
+export interface ReadHost extends SentHost, HostStatus, ManagerStatus {
+  readonly stopped: readonly Daemon[];
   readonly confs: readonly SentConf[];
   readonly cmap: ReadonlyMap<string, string>;
   /** The configuration that it runs, or else its own file. */
@@ -36,9 +40,12 @@ export function readConf(text: string): CorosyncConf {
   return { ...conf, nodelist };
 }
 
-export function readHost(host: SentHost): ReadHost {
+export function readHost(sent: SentHost): ReadHost {
+  const host = { ...sent, outputs: keepLastState(sent.outputs) };
   const { outputs, parts, source } = host;
   const status = readHostStatus(host);
+  const hasChanged = status.hasChanged || outputs.length < sent.outputs.length;
+  const stopped = outputs.flatMap((output) => findStopped(output) ?? []);
   const confs = [
     ...(parts.conf === undefined ? [] : [{ text: parts.conf, isShared: source === 'pvereport', isFragment: false }]),
     ...outputs.filter(({ kind }) => kind === 'conf').map(toSentConf),
@@ -47,7 +54,10 @@ export function readHost(host: SentHost): ReadHost {
   const text = cmap.has('nodelist.node.0.ring0_addr') ? recoverRunningConf(cmap, []) : confs.at(-1)?.text;
   const conf = text === undefined ? null : readConf(text);
   const named = outputs.flatMap(({ kind, text: own }) => (kind === 'quorum' ? (fieldOf(own, 'Name') ?? []) : []));
-  return { ...host, ...status, confs, cmap, conf, clusterName: named.at(-1) ?? conf?.totem.clusterName ?? null };
+  const ofPcs = outputs.flatMap(({ text: own }) => /^\s*Cluster name: ([\w.-]+)/.exec(own)?.[1] ?? []);
+  const clusterName = named.at(-1) ?? conf?.totem.clusterName ?? ofPcs.at(-1) ?? null;
+  const manager = readManagerStatus(outputs, parts.members);
+  return { ...host, ...status, ...manager, hasChanged, stopped, confs, cmap, conf, clusterName };
 }
 
 /** Two hosts with one node id are in different clusters, as a host is before it joins. */
@@ -64,7 +74,7 @@ export function groupByCluster(hosts: readonly ReadHost[]): ReadHost[][] {
   return groups;
 }
 
-const isCalled = ({ addresses, name }: ConfNode, word: string): boolean =>
+export const isCalled = ({ addresses, name }: ConfNode, word: string): boolean =>
   [name ?? '', ...addresses.map(({ address }) => address)].some(
     (own) => own === word || (familyOf(word) === null && shortName(own) === shortName(word)),
   );
@@ -74,6 +84,12 @@ export const findLocalId = ({ cmap, hostname, localId }: ReadHost, nodes: readon
   (Number(cmap.get('runtime.votequorum.this_node_id')) || null) ??
   nodes.find((node) => hostname !== null && isCalled(node, hostname))?.nodeId ??
   null;
+
+/** The node that an entry of Pacemaker or of the HA manager stands for. */
+export const findNode = (nodes: readonly Node[], entry: { name: string; nodeId?: number | null }): Node | undefined =>
+  nodes.find(({ nodeId }) => nodeId === entry.nodeId && !isStandInId(nodeId)) ??
+  nodes.find(({ name }) => name === entry.name) ??
+  nodes.find((node) => isCalled(node, entry.name));
 
 /** The nodes of `conf`, and those that only the tools of `hosts` name. */
 export function listNodes(conf: CorosyncConf | null, hosts: readonly ReadHost[]): Node[] {
@@ -103,85 +119,47 @@ export function listNodes(conf: CorosyncConf | null, hosts: readonly ReadHost[])
       for (const peer of peers) add(peer.nodeId, peer.address ?? null, link);
     }
   for (const { name, nodeId, votes } of rows) add(nodeId, name, 0, votes);
+  for (const { name, nodeId = 0 } of hosts.flatMap(({ roster }) => roster?.nodes ?? []))
+    if (nodes.has(nodeId)) add(nodeId, name);
   for (const { hostname, localId } of hosts) if (localId !== null) add(localId, hostname);
   return [...nodes.values()].sort((a, b) => a.nodeId - b.nodeId);
 }
 
-const toRow = ({ nodeId, votes }: Node): QuorumTool['members'][number] => ({
-  nodeId,
-  votes,
-  name: '',
-  local: false,
-  device: null,
-});
-
-/** Without its table, an output still tells the members when it counts one node, or all of them. */
-function completeTable(host: ReadHost, nodes: readonly Node[], isWholeList: boolean): QuorumTool | null {
-  const { quorumText, tool } = host;
-  if (tool === null || tool.members.length > 0) return tool;
-  const count = Number(fieldOf(quorumText, 'Nodes'));
-  const all = isWholeList && count === nodes.length ? nodes : [];
-  const members = count === 1 ? nodes.filter(({ nodeId }) => nodeId === findLocalId(host, nodes)) : all;
-  // Only the table says for which nodes a QDevice votes.
-  return members.length === 0 ? null : { ...tool, members: members.map(toRow) };
+interface NamedNode {
+  readonly name: string;
+  readonly nodeId?: number;
+  /** It is in no table of members, so it is none of the nodes that such a table has by address. */
+  readonly isOut: boolean;
 }
 
-/** An older crm report has no output of corosync-quorumtool. Pacemaker names the members, and the CIB says whether they have quorum. */
-function readPacemakerMembers({ conf, parts }: ReadHost, nodes: readonly Node[]): QuorumTool | null {
-  const names = parts.members?.trim().split(/\s+/) ?? [];
-  const members = nodes.filter((node) => names.some((name) => isCalled(node, name)));
-  const hasQuorum = /<cib [^<>]*have-quorum="(\w+)"/.exec(parts.cib ?? '')?.[1];
-  if (!conf || conf.quorum.device !== null || hasQuorum === undefined || members.length !== names.length) return null;
-  const sum = (some: readonly Node[]): number => some.reduce((all, { votes }) => all + votes, 0);
-  const isPair = nodes.length === 2 && /^[ \t]*two_node:\s*1/m.test(parts.conf ?? '');
-  const votes = {
-    expected: sum(nodes),
-    highestExpected: sum(nodes),
-    total: sum(members),
-    quorum: isPair ? 1 : majorityOf(sum(nodes)),
-  };
-  const quorate = hasQuorum === '1' || hasQuorum === 'true';
-  // Otherwise Corosync counts other votes than the file has.
-  if (members.length === 0 || quorate !== votes.total >= votes.quorum) return null;
-  const flags = [...(quorate ? ['Quorate' as const] : []), ...(isPair ? ['2Node' as const] : [])];
-  return { provider: null, localNode: null, ringId: null, quorate, votes, flags, members: members.map(toRow) };
-}
+/** Stands for the name of a host that has none in the text. */
+export const UNNAMED_NODE = 'the node';
 
-/** People copy the outputs of their nodes one after the other, within minutes. */
-const SAME_TIME_MS = 30 * 60_000;
-
-const timeOf = ({ quorumText }: ReadHost): number => Date.parse(`${fieldOf(quorumText, 'Date') ?? '?'} UTC`);
-const idsOf = ({ members }: QuorumTool): number[] => members.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
-
-export interface Memberships {
-  /** The state of each host whose partition is known, from its own output or from that of another member. */
-  readonly tools: ReadonlyMap<ReadHost, QuorumTool>;
-  /** Their outputs are from before a change that another output shows. Both together would look like a split brain. */
-  readonly outdated: readonly ReadHost[];
-}
-
-export function findMemberships(hosts: readonly ReadHost[], nodes: readonly Node[], isWholeList: boolean): Memberships {
-  const newestFirst = hosts
-    .flatMap((host) => {
-      const tool = completeTable(host, nodes, isWholeList) ?? readPacemakerMembers(host, nodes);
-      return tool === null ? [] : { host, tool };
-    })
-    .reverse()
-    .sort((a, b) => (b.tool.ringId?.sequence ?? 0) - (a.tool.ringId?.sequence ?? 0));
-  const latestMs = Math.max(...newestFirst.map(({ host }) => timeOf(host)).filter(Number.isFinite));
-  const recent = newestFirst.filter(({ host }) => !(latestMs - timeOf(host) > SAME_TIME_MS));
-  const partitions: QuorumTool[] = [];
-  for (const { tool } of recent)
-    if (!partitions.some((other) => idsOf(other).some((id) => idsOf(tool).includes(id)))) partitions.push(tool);
-  const tools = new Map<ReadHost, QuorumTool>();
-  for (const host of hosts) {
-    const localNode = findLocalId(host, nodes);
-    const tool = partitions.find((partition) => idsOf(partition).includes(localNode ?? 0));
-    if (tool !== undefined && host.failure === null) tools.set(host, { ...tool, localNode });
-  }
-  const outdated = newestFirst.filter(({ host, tool }) => {
-    const shown = tools.get(host);
-    return shown === undefined ? findLocalId(host, nodes) !== null : idsOf(shown).join() !== idsOf(tool).join();
+/**
+ * Adds the nodes that are known only by name, unless they may be among those that are known only by id. `firstId`: the first free
+ * stand-in for a node id.
+ */
+export function withNamedNodes(nodes: readonly Node[], hosts: readonly ReadHost[], firstId: number): Node[] {
+  const hasQuorum = hosts.some(({ tool }) => tool?.quorate === true);
+  const entries = hosts.flatMap(({ hostname, localId, quorumText, roster, stopped }): NamedNode[] => {
+    const named = (roster?.nodes ?? []).map(({ isMember, ...entry }) => ({
+      ...entry,
+      isOut: roster?.isQuorate === false ? hasQuorum && isMember === true : isMember === false,
+    }));
+    // Other prompts may be those of any machine.
+    const isNode = roster !== null || quorumText !== '' || stopped.length > 0;
+    if (named.length > 0 || localId !== null || hostname === null || !isNode) return named;
+    return [{ name: hostname, isOut: stopped.includes('corosync') }];
   });
-  return { tools, outdated: outdated.map(({ host }) => host) };
+  const areNamed = nodes.every(({ name }) => name !== null);
+  const expected = Math.max(0, ...hosts.map(({ tool }) => tool?.votes?.expected ?? 0));
+  const hasAll = hosts.some(({ linksText }) => /^\s*nodeid:?\s+\d+:/m.test(linksText));
+  const room = hasAll ? 0 : expected === 0 ? Infinity : nodes.reduce((rest, { votes }) => rest - votes, expected);
+  const added: Node[] = [];
+  for (const entry of entries.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))) {
+    if ((areNamed || entry.isOut) && findNode([...nodes, ...added], entry) === undefined)
+      added.push({ nodeId: entry.nodeId ?? firstId + added.length, name: entry.name, votes: 1, addresses: [] });
+  }
+  const all = added.length > room ? [...nodes] : [...nodes, ...added];
+  return all.length > 0 ? all : [{ nodeId: firstId, name: UNNAMED_NODE, votes: 1, addresses: [] }];
 }

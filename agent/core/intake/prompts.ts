@@ -1,0 +1,55 @@
+/** Splits a post or a pvereport at its commands. Pure. */
+
+export interface Prompt {
+  /** The host name in the shell prompt; null without one. */
+  readonly host: string | null;
+  readonly command: string;
+}
+
+export const NO_PROMPT: Prompt = { host: null, command: '' };
+
+/** A bare "#" also begins a comment in a file, so only these commands count after it. PVE/Report.pm prints its commands that way. */
+const COMMANDS = [
+  String.raw`(?:pvecm|corosync-\w+|pcs|crm\w*|cibadmin|cat|ssh|ha-manager|systemctl|journalctl|pveversion)(?: .*)?`,
+  String.raw`(?:pve(?:sh|sm|ceph|subscription)|apt-(?:cache|mark)|proxmox-boot-tool|zpool|iptables-save|qm|pct) .*`,
+  String.raw`(?:date|top|head|findmnt|df|dmidecode|lspci|lsblk|ls|iscsiadm|multipath|ip) [-/].*|output '/.*`,
+  String.raw`hostname|lscpu|pvs|lvs|vgs|z?arcstat|ip [alr]\w*|zfs list.*|ethtool \S+|ceph (?:-s|osd|df|device|config|versions|health).*`,
+].join('|');
+
+const PROMPTS = [
+  /^(?:\(\S+\) )?\[?[\w.-]{1,64}@([\w.-]{1,253})(?:[: ][^#$%]{0,120}|\])?[#$%] *(.*)$/,
+  /^([\w.-]{1,253}):[~/]\S{0,120} ?[#>$](?: +(.*))?$/,
+  new RegExp(String.raw`^(?:([\w.-]{1,253}) ?)?[#$] ?((?:sudo )?(?:${COMMANDS}))$`),
+];
+
+function readPrompt(line: string): Prompt | null {
+  for (const pattern of PROMPTS) {
+    const [whole, host = null, command = ''] = pattern.exec(line) ?? [];
+    if (whole === undefined) continue;
+    // The output of these comes from other hosts.
+    const isRemote = /\b(?:ssh|pdsh|pssh|clush|ansible|exec|for)\b/.test(command);
+    return { host: isRemote || host === 'localhost' ? null : host, command };
+  }
+  return null;
+}
+
+/** A command and the lines up to the next one. They may end in prose, or in outputs whose prompts were left out. */
+export interface Section extends Prompt {
+  /** The index of its first line after the prompt. */
+  readonly first: number;
+  readonly lines: readonly string[];
+}
+
+export const PVEREPORT_TITLE = /^==== (?:general system info|overall system load info|info about [a-z ]+) ====$/;
+
+/** `lines`: from `toPlainLines`. */
+export function splitAtPrompts(lines: readonly string[]): Section[] {
+  const starts = lines.flatMap((line, index) => {
+    const prompt = PVEREPORT_TITLE.test(line.trim()) ? NO_PROMPT : readPrompt(line.trim());
+    return prompt === null ? [] : { ...prompt, first: index + 1 };
+  });
+  return [{ ...NO_PROMPT, first: 0 }, ...starts].map((start, index) => ({
+    ...start,
+    lines: lines.slice(start.first, (starts[index]?.first ?? lines.length + 1) - 1),
+  }));
+}

@@ -1,0 +1,47 @@
+/** A post may show a host before and after a change. This keeps the outputs that describe its last state. Pure. */
+import { findStoppedDaemon, type Daemon } from '../../intake/known-errors.ts';
+import type { ToolOutput } from '../../intake/tool-outputs.ts';
+import { readUnitStatus } from '../../tool-output/unit-status.ts';
+import { readQuorumTool } from '../observation/read-tools.ts';
+
+export const findStopped = ({ kind, text }: ToolOutput): Daemon | null =>
+  kind === 'failure' ? (findStoppedDaemon(text) ?? null) : kind === 'unit' ? readUnitStatus(text).stopped : null;
+
+/** The daemons without which there would be no such output. */
+export function listRunning({ kind, text }: ToolOutput): Daemon[] {
+  if (kind === 'quorum') return /^(?:Config Version|Node ID:\s+0x)/m.test(text) ? ['corosync', 'pmxcfs'] : ['corosync'];
+  if (kind === 'links') return ['corosync'];
+  if (kind === 'pacemaker') return ['corosync', 'pacemakerd'];
+  if (kind === 'ha' || kind === 'guests' || kind === 'storages' || kind === 'standalone') return ['pmxcfs'];
+  const { daemon = null, state } = kind === 'unit' ? readUnitStatus(text) : {};
+  return daemon !== null && state === 'active' ? [daemon] : [];
+}
+
+function readQuorate({ kind, text }: ToolOutput): boolean | null {
+  if (kind === 'quorum') return readQuorumTool(text)?.quorate ?? null;
+  if (kind !== 'ha' && kind !== 'pacemaker') return null;
+  if (/^quorum No quorum|partition\s+WITHOUT\s+quorum|with_quorum="false"/m.test(text)) return false;
+  return /^quorum OK|partition\s+with\s+quorum|with_quorum="true"/m.test(text) || null;
+}
+
+/** Leaves out each output that a later one contradicts: about a daemon, or about quorum. */
+export function keepLastState(outputs: readonly ToolOutput[]): ToolOutput[] {
+  const runs = new Map<Daemon, boolean>();
+  const changed = new Set<Daemon | 'quorum'>();
+  let isQuorate: boolean | null = null;
+  const isCurrent = (output: ToolOutput): boolean => {
+    const stopped = findStopped(output);
+    const claims = new Map(listRunning(output).map((daemon) => [daemon, true]));
+    if (stopped !== null) claims.set(stopped, false);
+    const quorate = readQuorate(output);
+    isQuorate ??= quorate;
+    if (quorate !== null && quorate !== isQuorate) changed.add('quorum');
+    for (const [daemon, state] of claims) {
+      if (runs.get(daemon) === !state) changed.add(daemon);
+      if (!runs.has(daemon)) runs.set(daemon, state);
+    }
+    const isOfQuorum = quorate !== null || output.kind === 'links';
+    return !(isOfQuorum && changed.has('quorum')) && [...claims.keys()].every((daemon) => !changed.has(daemon));
+  };
+  return outputs.toReversed().filter(isCurrent).reverse();
+}
