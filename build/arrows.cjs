@@ -48,7 +48,7 @@ const pageFloors = [
   'intake|palette',
   'node',
   'topology',
-  'overview|repair|rolling|timeline|upgrade',
+  'overview|repair|rolling|shutdown|timeline|upgrade',
   'configuration',
   'diagram|hosts|join|may-stop|storage',
   'guests',

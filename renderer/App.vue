@@ -27,6 +27,7 @@ import MissingCluster from './shell/MissingCluster.vue';
 import Sidebar from './shell/Sidebar.vue';
 import StateBanner from './shell/StateBanner.vue';
 import StartScreen from './shell/StartScreen.vue';
+import ShutdownBar from './shutdown/ShutdownBar.vue';
 import { useDialogs } from './stores/dialogs.ts';
 import { useFleet } from './stores/fleet.ts';
 import { useTheme } from './stores/theme.ts';
@@ -116,6 +117,7 @@ const isOld = computed(
           <RollingBar :cluster="one" />
           <NewLoginBar v-if="one.firewallChange" :cluster="one" />
         </template>
+        <ShutdownBar v-for="one in fleet.snapshot?.shutdowns" :key="one.id" :shutdown="one" />
         <UnaskedNodes />
         <MissingCluster />
         <div class="view" :class="{ old: isOld }">

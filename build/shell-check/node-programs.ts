@@ -35,7 +35,7 @@ export const PROGRAMS = words(`
   stdbuf stonith_admin stty sudo sync systemctl systemd-detect-virt systemd-run
   tac tail tar tee timedatectl timeout touch tr truncate tty
   ufw umount uname uniq unshare update-rc.d uptime usermod
-  vgs vzdump
+  vgs virsh vzdump
   wc
   xargs
   yum

@@ -74,6 +74,7 @@ import type {
 import type { OffNodeCalls } from './api/off-nodes.ts';
 import type { RepairCalls } from './api/repair.ts';
 import type { RollingCalls } from './api/rolling.ts';
+import type { ShutdownCalls, ShutdownView } from './api/shutdown.ts';
 import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
 import type {
   ClusterGuests,
@@ -100,6 +101,7 @@ export type * from './api/membership.ts';
 export type * from './api/off-nodes.ts';
 export type * from './api/repair.ts';
 export type * from './api/rolling.ts';
+export type * from './api/shutdown.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
 export type { ApplyPlan, Check, ConfFile, EndedApply, LinkStatus, OpenApply };
 export type { FileOutcome, HistoryEntry, StoredVersion, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };
@@ -182,6 +184,7 @@ export type OperationKind =
   | 'download-image'
   | 'keep-running'
   | 'wake-node'
+  | 'shut-down-cluster'
   | 'finish-change'
   | 'install-agent'
   | 'upgrade-agents'
@@ -286,6 +289,8 @@ export interface Snapshot {
   readonly captures?: readonly CaptureView[];
   readonly operations: readonly OperationView[];
   readonly networkTests: readonly NetworkTest[];
+  /** Missing when there is none. A cluster that is off may be missing from `clusters`. */
+  readonly shutdowns?: readonly ShutdownView[];
   readonly lab: LabView | null;
   /** The app has no lab, and can start the demo. */
   readonly offersDemo?: boolean;
@@ -414,6 +419,7 @@ export interface BackendApi
     IncidentCalls,
     OffNodeCalls,
     RepairCalls,
+    ShutdownCalls,
     RollingCalls {
   /** Returns the present state, and subscribes to `snapshot` and `event`. A page calls it again when it is hidden or shown. */
   watch(visibility?: 'visible' | 'hidden'): Promise<Snapshot>;

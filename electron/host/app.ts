@@ -22,6 +22,7 @@ import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
 import { checkWorkloads, openWorkloadReader } from './drivers/check-workloads.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { diagnoseCluster } from './drivers/repair/run-repair.ts';
+import { Shutdowns } from './drivers/shutdown/shutdowns.ts';
 import { emptyEventLog } from './event-log.ts';
 import { Acknowledgements } from './fleet/acknowledgements.ts';
 import { ApplyChecks } from './fleet/apply-checks.ts';
@@ -91,6 +92,7 @@ export class HostApp {
   readonly #opened = { consoles: new Consoles(), screens: new Screens(), uploads: new Uploads() };
   readonly #ownTasks: OwnTasks;
   readonly #rolling: RollingRuns;
+  readonly #shutdowns: Shutdowns;
   readonly #returning: ReturningNodes | undefined;
 
   constructor(options: HostAppOptions) {
@@ -106,7 +108,7 @@ export class HostApp {
         changed();
       },
       (view) => this.#ownTasks.begin(view),
-      (id) => this.#rolling.whyHeld(id),
+      (id) => this.#rolling.whyHeld(id) ?? this.#shutdowns.whyHeld(id),
       (id, restores) => checkWorkloads(openWorkloadReader(context, id), restores),
     );
     const warn = (message: string): void =>
@@ -191,6 +193,7 @@ export class HostApp {
       author,
       warn,
     });
+    this.#shutdowns = new Shutdowns(options.settingsDirectory, this.#fleet, { changed, warn });
     this.#rolling = new RollingRuns({
       settingsDirectory: options.settingsDirectory,
       fleet: this.#fleet,
@@ -201,7 +204,7 @@ export class HostApp {
           throw new Error(`The nodes of ${cluster.name} coordinate rolling updates themselves.`);
         return rolling.edge(context, id);
       },
-      whyLocked: (id) => this.#operations.whyLocked(id),
+      whyLocked: (id) => this.#operations.whyLocked(id) ?? this.#shutdowns.whyHeld(id),
       noteTask: (task) => this.#ownTasks.note(task),
       changed,
     });
@@ -224,6 +227,7 @@ export class HostApp {
       acknowledgements,
       ownTasks: this.#ownTasks,
       rolling: this.#rolling,
+      shutdowns: this.#shutdowns,
       events: () => this.#events.all().filter(({ hostId }) => !this.#fleet.demos.hasEnded(hostId)),
       snapshot: () => this.snapshot(),
       changed,
@@ -248,6 +252,7 @@ export class HostApp {
   snapshot(): Snapshot {
     const operations = this.#operations.views();
     const clusters = this.#clusters();
+    const shutdowns = this.#shutdowns.views();
     this.#fleet.demos.noteOperations(operations);
     this.#fleet.demos.noteRolling(clusters);
     return {
@@ -255,12 +260,15 @@ export class HostApp {
       shell: this.#shell,
       hosts: this.#fleet.hosts(),
       clusters: clusters.map((cluster) =>
-        withCheckup(
-          this.#applyChecks.addTo(cluster),
-          this.#checkups.stateOf(cluster),
-          this.#diagnoses.stateOf(cluster),
+        this.#shutdowns.addTo(
+          withCheckup(
+            this.#applyChecks.addTo(cluster),
+            this.#checkups.stateOf(cluster),
+            this.#diagnoses.stateOf(cluster),
+          ),
         ),
       ),
+      ...(shutdowns.length > 0 && { shutdowns }),
       captures: this.#captures.views(),
       operations: operations.filter(
         ({ clusterId, hostIds }) => !this.#fleet.demos.hasEnded(clusterId ?? hostIds[0] ?? ''),
@@ -300,6 +308,7 @@ export class HostApp {
     this.#opened.uploads.closeAll();
     this.#linkHistories.close();
     this.#rolling.close();
+    this.#shutdowns.close();
     this.#returning?.close();
     this.#movingHosts.close();
     this.#fleet.close();

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { RefreshCw } from '@lucide/vue';
-import { onMounted, shallowRef } from 'vue';
+import { shallowRef, watch } from 'vue';
 import type { PlanAnswers, ProcedurePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { useDrawer } from '../stores/drawer.ts';
@@ -11,8 +11,14 @@ import Loading from '../ui/Loading.vue';
 import { usePlanAnswers } from './plan-answers.ts';
 import ProcedureView from './ProcedureView.vue';
 
-/** Shows the plan of a procedure that needs no choices, and starts it. The slot `unplanned` stands in for a plan that is null. */
-const { load, start } = defineProps<{
+/** Shows the plan of a procedure below its choices, and starts it. The slot `unplanned` stands in for a plan that is null. */
+const {
+  choices = '',
+  load,
+  start,
+} = defineProps<{
+  /** A change of this value plans again. */
+  choices?: string;
   title: string;
   action: string;
   load: () => Promise<ProcedurePlan | null>;
@@ -27,9 +33,13 @@ const { answers, form, isComplete } = usePlanAnswers(() => plan.value);
 
 async function check(): Promise<void> {
   plan.value = undefined;
-  await planning.run(async () => void (plan.value = await load()));
+  const asked = choices;
+  await planning.runLatest(async () => {
+    const loaded = await load();
+    if (asked === choices) plan.value = loaded;
+  });
 }
-onMounted(check);
+watch(() => choices, check, { immediate: true });
 
 const act = async (): Promise<void> => drawer.follow(await start(answers()));
 </script>
@@ -44,6 +54,7 @@ const act = async (): Promise<void> => drawer.follow(await start(answers()));
     :act="act"
     @close="emit('close')"
   >
+    <slot />
     <Banner v-if="planning.error.value !== null" tone="bad">
       {{ planning.error.value }}
       <template #action><Button size="s" :icon="RefreshCw" @click="check()">Check again</Button></template>

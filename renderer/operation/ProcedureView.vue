@@ -24,6 +24,7 @@ const stepsLabel = computed(
   <div class="stack-3" data-testid="procedure-plan">
     <CheckList v-if="plan.checks.length > 0" :checks="plan.checks" />
     <template v-if="!isRefused">
+      <p v-for="note in plan.notes" :key="note">{{ note }}</p>
       <p v-if="plan.tolerance !== null" class="row-2 spread" data-testid="plan-tolerance">
         <span>Node failures tolerated</span>
         <strong class="tolerance" :class="{ worse: plan.tolerance.after < plan.tolerance.before }">

@@ -18,6 +18,7 @@ import ChangeAddressDialog from '../topology/ChangeAddressDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
 import StandbyDialog from '../topology/StandbyDialog.vue';
 import MarkOffDialog from '../topology/MarkOffDialog.vue';
+import ShutdownDialog from '../shutdown/ShutdownDialog.vue';
 import WakeDialog from '../topology/WakeDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
@@ -127,6 +128,11 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'mark-off'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <ShutdownDialog
+      v-else-if="dialogs.current.kind === 'shut-down-cluster'"
+      :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
     <WakeDialog

@@ -101,6 +101,7 @@ function isToldElsewhere(cluster: ClusterView): boolean {
 }
 
 function describeTrouble(cluster: ClusterView): Alarm | null {
+  if (cluster.isShutDown) return null;
   const { asOfMs, findings } = cluster;
   const { alarm, isSound, reset } = cluster.health;
   // A reset and frozen guests are an alarm at any time.

@@ -82,6 +82,7 @@ type OpenDialog =
       readonly opensFile: boolean;
     }
   | { readonly kind: 'bridge'; readonly clusterId: string }
+  | { readonly kind: 'shut-down-cluster'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }

@@ -9,7 +9,7 @@ import { captureOf } from '../routing/address.ts';
 import { useDialogs } from './dialogs.ts';
 import { useFleet } from './fleet.ts';
 
-/** A trial rolls back by itself, and Corosync 2 is read-only. */
+/** A trial rolls back by itself, a cluster that is starting needs no repair, and Corosync 2 is read-only. */
 export function canRepair(cluster: ClusterView): boolean {
   const { allHosts, operations } = useFleet();
   const isRepairing = operations.some(
@@ -26,7 +26,7 @@ export function canRepair(cluster: ClusterView): boolean {
     captureOf(cluster.id) === null
       ? cluster.adopted?.readOnly === undefined
       : cluster.capabilities.procedures.repair.unavailable === undefined;
-  return isReachable && !isRepairing && !isOnTrial(cluster) && mayPlan;
+  return isReachable && !isRepairing && !isOnTrial(cluster) && !cluster.isShutDown && mayPlan;
 }
 
 const isConnected = ({ hostId }: ClusterMember): boolean => useFleet().host(hostId)?.connection.kind === 'connected';

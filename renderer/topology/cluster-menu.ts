@@ -1,5 +1,5 @@
 /** The actions for a whole cluster. */
-import { Cable, ListPlus, LogIn, PencilLine, Plus, Rotate3d, Scale, Unplug } from '@lucide/vue';
+import { Cable, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { rollingEntries } from '../rolling/planning.ts';
@@ -103,6 +103,14 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     }),
     { kind: 'line' },
+    ...procedureEntries(cluster, 'shutdown', {
+      kind: 'item',
+      text: 'Shut down cluster…',
+      icon: Power,
+      danger: true,
+      ...disabledBecause(cluster.isShutDown ? cluster.health.headline : whyNotReconfigure(cluster)),
+      run: () => dialogs.open({ kind: 'shut-down-cluster', clusterId }),
+    }),
     ...procedureEntries(cluster, 'dissolution', {
       kind: 'item',
       text: `Dissolve ${cluster.name}…`,

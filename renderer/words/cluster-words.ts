@@ -31,6 +31,7 @@ const hasFinding = ({ findings }: ClusterView, wanted: string): boolean => findi
 
 export function clusterTone(cluster: ClusterView): Tone {
   const { quorum, reportedBy, engineState } = cluster;
+  if (cluster.isShutDown) return 'quiet';
   if (reportedBy === null || engineState.kind === 'down' || hasFinding(cluster, 'state-unknown')) return 'quiet';
   if (isSplitBrain(cluster) || !quorum.quorate) return 'bad';
   if (cluster.facts.lacksVotes) return cluster.facts.lacksQuorumState ? 'quiet' : 'good';
@@ -39,6 +40,7 @@ export function clusterTone(cluster: ClusterView): Tone {
 
 export function quorumWords(cluster: ClusterView): string {
   const { quorum, reportedBy, engineState } = cluster;
+  if (cluster.isShutDown) return cluster.health.label;
   if (reportedBy === null) return 'Unreachable';
   if (isSplitBrain(cluster)) return 'Split brain';
   if (hasFinding(cluster, 'state-unknown')) return 'Unknown';

@@ -4,7 +4,7 @@
  */
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { readStartup } from '../../core/guests/conf/startup.ts';
-import { DOWN_S } from '../../guests/power/start-order.ts';
+import { DOWN_S } from '../../core/guests/conf/startup.ts';
 import { SOFTDOG_LIMIT } from '../../pacemaker/fencing/softdog.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';

@@ -17,7 +17,7 @@ import { migrateGuest, migrationTask, refuseStandby, type MigrationRequest } fro
 import { endBootStart } from '../power/boot-starts.ts';
 import { startGuest, type StartOptions } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { DOWN_S } from '../power/start-order.ts';
+import { DOWN_S } from '../../core/guests/conf/startup.ts';
 import { stopGuest, type StopOptions } from '../power/stop-guest.ts';
 import { haGuest } from './ha-guests.ts';
 import { endHold, whileUnmanaged } from './leave-alone.ts';

@@ -66,9 +66,6 @@ const byOrder = (one: Ordered, other: Ordered): number => rank(one) - rank(other
 
 type Ordered = Pick<BootGuest, 'vmid' | 'startup'>;
 
-/** The time that a guest without `down` gets to shut down, as in Proxmox VE. Seconds. */
-export const DOWN_S = 180;
-
 /** The groups of guests that stop together, in the order in which the groups stop: the reverse of the start. */
 export function stopGroups<T extends Ordered>(guests: readonly T[]): T[][] {
   const groups = new Map<number, T[]>();

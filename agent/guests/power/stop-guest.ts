@@ -4,7 +4,7 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { type NamedGuest, nameOf } from '../guest-files.ts';
 import { publishGuests, withGuest } from '../reports/published-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { DOWN_S } from './start-order.ts';
+import { DOWN_S } from '../../core/guests/conf/startup.ts';
 
 export interface StopOptions {
   /** Ends it at once, as if its power were cut. */

@@ -1,12 +1,12 @@
 /** Shuts down all guests of this node with the machine, in the reverse order of their start. Works without quorum. */
 import { messageOf } from '../../core/result.ts';
 import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
-import { readStartup, type Startup } from '../../core/guests/conf/startup.ts';
+import { DOWN_S, readStartup, type Startup } from '../../core/guests/conf/startup.ts';
 import { guestFiles, nameOf } from '../guest-files.ts';
 import { beforeShutdown } from '../ha/before-shutdown.ts';
 import { changeBootStarts } from '../power/boot-starts.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { DOWN_S, stopGroups } from '../power/start-order.ts';
+import { stopGroups } from '../power/start-order.ts';
 import { stopPastGate } from '../power/stop-guest.ts';
 
 const KINDS: readonly GuestKind[] = ['vm', 'container'];

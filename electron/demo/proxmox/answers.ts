@@ -159,6 +159,7 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     pings: reached.map((address) => `${address} 1500 all\n`).join(''),
     'network-nics': formatNics(server),
     'network-neighbors': unanswered.join(''),
+    'ceph-flags': '\fdaemons 0\n\fend 0\n',
     responding: reached.join('\n'),
   };
 }

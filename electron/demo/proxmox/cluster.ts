@@ -3,6 +3,7 @@ import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { findEntry, listPartitions, nodeIdOf, type Partition } from './membership.ts';
 import { createGuests, createServers, type Guest, type Server, type Trial } from './servers.ts';
+import type { SimulatedShutdown } from './shutdown.ts';
 
 /** The manager waits this long before it fences a node, and as long again for the node's lock. */
 const FENCE_MS = 60_000;
@@ -15,6 +16,7 @@ export class SimulatedCluster {
   nowMs: number;
   isDisarmed = false;
   hasRolledBack = false;
+  shutdown: SimulatedShutdown | null = null;
   partitions: readonly Partition[] = [];
   /** Counts the memberships. */
   ringSequence = 0;
@@ -97,6 +99,7 @@ export class SimulatedCluster {
       this.powerOff(server);
       this.boot(server);
     }
+    this.shutdown?.advance(this);
     this.#formMemberships();
     this.#runHa();
   }
@@ -149,7 +152,8 @@ export class SimulatedCluster {
         .filter((server) => this.isQuorate(server) && !server.isInMaintenance)
         .sort((a, b) => countGuests(a) - countGuests(b));
       if (guest.isHa && mustMove && !this.isDisarmed && target !== undefined) guest.node = target.name;
-      if (this.isQuorate(this.server(guest.node)) && !(guest.isHa && this.isDisarmed)) guest.isRunning = true;
+      const isHeld = (guest.isHa && this.isDisarmed) || this.shutdown?.isOpen === true;
+      if (this.isQuorate(this.server(guest.node)) && !isHeld) guest.isRunning = true;
     }
     for (const server of this.servers)
       if (this.isQuorate(server))

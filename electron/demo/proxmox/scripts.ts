@@ -17,6 +17,7 @@ import type { SimulatedCluster } from './cluster.ts';
 import { nodeIdOf } from './membership.ts';
 import { formatHaStatus, formatResources, listFiles } from './pve-answers.ts';
 import { CLUSTER_NAME, type Server } from './servers.ts';
+import { SimulatedShutdown } from './shutdown.ts';
 
 export const NOT_SIMULATED = 'The Proxmox VE demo does not simulate this.';
 
@@ -224,13 +225,26 @@ const CHANGES: readonly Rule[] = [
   [/grep -c '\[\.\]nodeid '/, () => ''],
 ];
 
+const SHUTDOWN_JOB: readonly Rule[] = [
+  [/RequiresMountsFor=|^sha256sum --check --strict/m, () => ''],
+  [
+    /systemctl start --no-block ringmaster-job/,
+    ({ cluster, server }) => {
+      if (cluster.shutdown?.isOpen !== true)
+        cluster.shutdown = new SimulatedShutdown(cluster.partitionOf(server)?.members ?? [], cluster);
+    },
+  ],
+  [/echo not-started/, ({ cluster, server }) => cluster.shutdown?.report(cluster, server) ?? 'not-started'],
+  [/ touch answer\.(\S+)/, ({ cluster }, answer = '') => cluster.shutdown?.answer(answer)],
+];
+
 export function runScript(cluster: SimulatedCluster, server: Server, sent: string, input: string): Executed {
   const script = abbreviateLibraries(sent);
   const trialId = /^grep -qx id=(\S+) /m.exec(script)?.[1];
   if (trialId !== undefined && trialId !== server.trial?.id) return fail('this change has already ended there', 72);
   if (trialId !== undefined && server.trial?.end && /decided \] \|\| \{ echo 'it has already rolled back'/.test(script))
     return fail('it has already rolled back', 78);
-  for (const [pattern, run] of [READS, TRIAL_STEPS, CHANGES].flat()) {
+  for (const [pattern, run] of [READS, SHUTDOWN_JOB, TRIAL_STEPS, CHANGES].flat()) {
     const found = pattern.exec(script);
     if (found === null) continue;
     const result = run({ cluster, server, script, input }, ...found.slice(1)) ?? '';

@@ -21,6 +21,7 @@ export type ProcedureId =
   | 'engine'
   | 'agentUpgrade'
   | 'rolling'
+  | 'shutdown'
   | 'firewall'
   | 'bridges'
   | 'guests'

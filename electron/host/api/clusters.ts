@@ -180,6 +180,8 @@ export interface ClusterState {
   readonly fencing?: FencingSetup;
   /** Its last rolling update or reboot; missing when none is known. */
   readonly rolling?: RollingView;
+  /** It is shutting down, off or starting on purpose. `health` and `findings` then leave out what that explains. */
+  readonly isShutDown?: true;
   /** A sentence on why the record of a run cannot be read. */
   readonly rollingFault?: string;
   /** Facts about a cluster without our agent; null when one of its hosts has our agent. */

@@ -36,6 +36,8 @@ export interface ProcedurePlan {
   /** The procedure does not start while one has failed. */
   readonly checks: readonly Check[];
   readonly steps: readonly PlannedHostStep[];
+  /** Paragraphs on what will happen. */
+  readonly notes?: readonly string[];
   /** A sentence for each thing that is lost or left behind. */
   readonly losses: readonly string[];
   /** The number of node failures that the cluster tolerates; null when that cannot be computed. */

@@ -16,6 +16,7 @@ import { bridgeCalls, networkCalls } from './network.ts';
 import { offNodeCalls } from './off-nodes.ts';
 import { repairCalls } from './repair.ts';
 import { rollingCalls } from './rolling.ts';
+import { shutdownCalls } from './shutdown.ts';
 import { operationCalls, stateCalls } from './state.ts';
 import { storageCalls } from './storage.ts';
 import { topologyCalls } from './topology.ts';
@@ -43,6 +44,7 @@ export const calls: Calls = {
   ...topologyCalls,
   ...updateCalls,
   ...rollingCalls,
+  ...shutdownCalls,
   ...consoleCalls,
   ...operationCalls,
   ...labCalls,

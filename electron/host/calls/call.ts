@@ -9,6 +9,7 @@ import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import type { Shutdowns } from '../drivers/shutdown/shutdowns.ts';
 import type { Acknowledgements } from '../fleet/acknowledgements.ts';
 import type { OffMarks } from '../fleet/off-marks.ts';
 import type { Screens } from '../guests/screens.ts';
@@ -32,6 +33,7 @@ export interface CallContext extends DriverContext {
   readonly acknowledgements: Acknowledgements;
   readonly ownTasks: OwnTasks;
   readonly rolling: RollingRuns;
+  readonly shutdowns: Shutdowns;
   events(): HostEvent[];
   snapshot(): Snapshot;
   /** Pushes the present state to every page soon. */

@@ -3,6 +3,7 @@ import type { ConfiguredGuest } from '../../../agent/core/health/missing-workloa
 import type { FailureForecast } from '../../../agent/core/health/forecast/effects.ts';
 import type { Loss } from '../../../agent/core/health/forecast/membership.ts';
 import type { ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type {
@@ -140,6 +141,12 @@ export interface Features {
   readonly agentUpgrade: { readonly upgradeAgents: Starts<'upgradeAgents'> };
   /** A rolling update or reboot is led by the nodes, or by the app through `edge`. */
   readonly rolling: { readonly ledBy: 'nodes' } | { readonly ledBy: 'app'; readonly edge: Method<[], RollingEdge> };
+  readonly shutdown: {
+    /** node-scripts/shutdown.sh chooses its tools by it. */
+    readonly kind: 'agent' | 'pacemaker' | 'proxmox';
+    /** Whether HA of Proxmox VE must be disarmed. The error says why it cannot be. */
+    readonly planDisarm?: Method<[], Promise<Result<boolean, string>>>;
+  };
 
   readonly firewall: {
     readonly program: 'agent' | 'pve-firewall';

@@ -120,6 +120,11 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     reason:
       'Without Pacemaker or Proxmox VE, the app cannot determine what is running on a node and cannot drain the node.',
   },
+  shutdown: {
+    title: 'Shut down and start the whole cluster',
+    reason: 'Without Pacemaker or Proxmox VE, the app cannot determine what is running on the nodes.',
+    reasons: onEach(['proxmox', 'agent'], 'The shutdown has not been tested on this type of cluster yet.'),
+  },
   firewall: {
     title: 'Edit the firewall',
     reason: 'The app can edit the firewall only on Proxmox VE or with the Ringmaster agent.',

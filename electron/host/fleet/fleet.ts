@@ -231,6 +231,8 @@ export class Fleet {
     return `${name} is in read-only mode in this app. To make changes, choose "Allow changes" at the top of the cluster page.`;
   }
 
+  readonly links = (): RemoteHost[] => [...this.#hosts.values()];
+
   /** Throws when there is no such host. */
   host(id: string): RemoteHost {
     const host = this.#hosts.get(id);

@@ -42,6 +42,9 @@ export const STORAGE_CONTENTS_SHELL = readScript('storage-contents.sh');
 export const RENAME_TRACES_SHELL = `${EDIT_FILES_SHELL}${readScript('rename-traces.sh')}`;
 export const RENAME_PROXMOX_SHELL = `${STANDALONE_SHELL}${RENAME_TRACES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-proxmox.sh')}`;
 export const RENAME_PCS_SHELL = `${EDIT_FILES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-pcs.sh')}`;
+export const SHUTDOWN_UNIT = readScript('ringmaster-shutdown.service');
+export const SHUTDOWN_SHELL = `${NODE_SHELL}${HA_SHELL}${JOB_SHELL}list_proxmox_guests() { ${RUNNING_GUESTS_SHELL}; }
+${readScript('shutdown-peers.sh')}${readScript('shutdown-workloads.sh')}${readScript('shutdown.sh')}`;
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
 export const TIMER_FILES: Readonly<Record<string, string>> = {

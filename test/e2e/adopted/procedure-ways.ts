@@ -107,6 +107,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   engine: { entry: inNodeMenu(/^Restart cluster engine/), reached: dialog(/^Restart the cluster engine on pve3/) },
   agentUpgrade: { state: withOlderAgents, entry: button('Upgrade all nodes…'), reached: dialog(/^Upgrade/) },
   rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),
+  shutdown: action(inClusterMenu(/^Shut down cluster/), dialog(/^Shut down prod/)),
   firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: { screen: 'firewall' } },
   bridges: action(inPalette('Create the bridge'), dialog(/^Create the bridge/)),
   guests: { entry: inSidebar('Guests'), reached: testId('guests') },

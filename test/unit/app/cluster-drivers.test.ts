@@ -25,6 +25,7 @@ const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'> | 'qdeviceRe
     addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
     engine: ['planMove', 'moveEngine', 'restartEngine'],
     agentUpgrade: ['upgradeAgents'],
+    shutdown: ['planShutdown', 'shutDownCluster'],
     firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
     bridges: ['planBridge', 'createBridge'],
     guests: ['guestDetails', 'guestBackups', 'changeGuests'],

@@ -13,6 +13,9 @@ export interface Startup {
   readonly down: number | null;
 }
 
+/** The time that a guest without `down` gets to shut down, as in Proxmox VE. Seconds. */
+export const DOWN_S = 180;
+
 export function startupIn(reading: Reading): Startup {
   const part = reading.parts('startup');
   return { order: part.number('order'), up: part.number('up') ?? 0, down: part.number('down') };

@@ -103,6 +103,18 @@ async function findSender(
 export const planWake = async ({ fleet }: DriverContext, clusterId: string, nodeId: number): Promise<WakePlan> =>
   (await findSender(fleet, clusterId, nodeId)).plan;
 
+async function sendPacket(host: RemoteHost, { command, from }: Extract<WakePlan, { kind: 'ready' }>): Promise<string> {
+  const { code, stderr, stdout } = await execute(host, command);
+  if (code !== 0) throw new Error(`${from} could not send the packet: ${(stderr || stdout).trim()}`);
+  return stdout.trim();
+}
+
+/** Has an online node send the packet, where one is set up for it. */
+export async function wakeIfPossible(fleet: Fleet, clusterId: string, nodeId: number): Promise<void> {
+  const { host, plan } = await findSender(fleet, clusterId, nodeId);
+  if (plan.kind === 'ready') await sendPacket(host, plan);
+}
+
 /** pcs leaves the services of a cluster disabled at boot. */
 function isNotStartedAtBoot({ adopted, adoptedLive }: RemoteHost): boolean {
   if (adopted === null || !adoptedLive || runsCorosync(adopted.observation)) return false;
@@ -174,9 +186,8 @@ export async function wakeNode(
       });
       if (plan.kind === 'ready')
         await procedure.step('send', async (log) => {
-          const { code, stderr, stdout } = await execute(host, plan.command);
-          if (code !== 0) throw new Error(`${plan.from} could not send the packet: ${(stderr || stdout).trim()}`);
-          if (stdout.trim() !== '') log(stdout.trim());
+          const output = await sendPacket(host, plan);
+          if (output !== '') log(output);
         });
       addToResult(await procedure.step('wait', (log) => waitForNode(fleet, clusterId, member, log, signal)));
     },

@@ -57,6 +57,7 @@ export const pacemakerDriver: ClusterDriver = {
     clearHaError,
     pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),
   },
+  shutdown: { kind: 'pacemaker' },
   rolling: {
     ledBy: 'app',
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, pacemakerWorkloads(fleet, clusterId)),

@@ -1,11 +1,12 @@
 /** Disarms HA of Proxmox VE for a creation, a join, a removal or a repair. A timer on each node arms it again when the app is gone. */
 import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
-import type { HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { findManager, type HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import { statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Say } from '../../../../agent/core/procedure.ts';
-import { messageOf } from '../../../../agent/core/result.ts';
+import { err, messageOf, ok, type Result } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { ProxmoxDisarming } from '../adopted/active-ha.ts';
 import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../adopted/disarm.ts';
@@ -132,4 +133,15 @@ export function planDisarmForCreation(link: RemoteHost): { checks: Check[]; step
     checks: [{ ...DISARM_CHECK, state: 'warn', detail }],
     steps: [disarmStep([{ name, link }], 'proxmox-services')],
   };
+}
+
+/** The job of a cluster shutdown disarms HA itself, because it must stay disarmed across the reboots. */
+export async function planDisarmForShutdown(fleet: Fleet, clusterId: string): Promise<Result<boolean, string>> {
+  const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
+  const manager = findManager(nodes);
+  if (manager !== null && manager.disarm !== null)
+    return err('HA is disarmed, and the start would arm it. Arm it first on the High availability page.');
+  if (!isHaArmed(nodes) && (manager?.services.length ?? 0) === 0) return ok(false);
+  if (disarmMethodOf(nodes) === 'proxmox') return ok(true);
+  return err('HA can be disarmed only with pve-ha-manager 5.1.3 or later on every node. Update the nodes first.');
 }

@@ -12,6 +12,7 @@ import { assignNodeIds } from '../adopted/new-node.ts';
 import { absentOf, surveyCluster, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
 import type { ClusterDriver, DriverContext, Method } from '../driver.ts';
+import { planDisarmForShutdown } from './disarm.ts';
 import { proxmoxDriver as real } from './driver.ts';
 import { predictConf } from './join-forecast.ts';
 import { formatAddCommand } from './join-steps.ts';
@@ -77,6 +78,7 @@ export const simulatedProxmoxDriver: ClusterDriver = {
   standby: real.standby,
 
   join: { ...joinWith(planJoin), takesOneHost: true },
+  shutdown: { kind: 'proxmox', planDisarm: ({ fleet }, clusterId) => planDisarmForShutdown(fleet, clusterId) },
   ...(real.haControl && { haControl: real.haControl }),
   ...(real.guests && { guests: { ...real.guests, changeGuests: () => Promise.reject(new Error(NOT_SIMULATED)) } }),
 };

@@ -35,6 +35,21 @@ export function newScriptDirectory(label: string): string {
   return `${BACKUP_DIRECTORY}/${stamp}-${label}-${randomBytes(3).toString('hex')}`;
 }
 
+/** Returns a function that is to be called at each poll. It repeats a refused login a few times. */
+export function retryRefusedLogins(link: RemoteHost): () => void {
+  const loginDelays = [...LOGIN_DELAYS_MS];
+  let lastLoginMs = Date.now();
+  return () => {
+    const { kind } = link.connection;
+    if (kind !== 'login-refused' && kind !== 'needs-credentials') lastLoginMs = Date.now();
+    else if (Date.now() - lastLoginMs >= (loginDelays[0] ?? Infinity)) {
+      loginDelays.shift();
+      lastLoginMs = Date.now();
+      link.reconnect();
+    }
+  };
+}
+
 /**
  * Logs the file "log" in this directory until "outcome" appears. The outcome is `running` after a timeout or when the app closes, and
  * `not-started` without a log.
@@ -49,17 +64,7 @@ cat ${directory}/outcome 2>/dev/null || echo running
 cat ${directory}/log`;
   let outcome = 'running';
   let lines: string[] = [];
-  const loginDelays = [...LOGIN_DELAYS_MS];
-  let lastLoginMs = Date.now();
-  const retryRefusedLogin = (): void => {
-    const { kind } = link.connection;
-    if (kind !== 'login-refused' && kind !== 'needs-credentials') lastLoginMs = Date.now();
-    else if (Date.now() - lastLoginMs >= (loginDelays[0] ?? Infinity)) {
-      loginDelays.shift();
-      lastLoginMs = Date.now();
-      link.reconnect();
-    }
-  };
+  const retryRefusedLogin = retryRefusedLogins(link);
   const hasEnded = async (): Promise<boolean> => {
     if (link.isStopped) return true;
     retryRefusedLogin();
@@ -81,7 +86,7 @@ export async function checkNoJob(host: TrialHost): Promise<Check[]> {
   const detail =
     found === 'none'
       ? `${host.name} does not run systemd, which completes this change after an interruption.`
-      : `An earlier join or rename has not finished on ${host.name}. Read ${found}/log there. If it has stopped, fix the cause and run: systemctl start ${UNIT}`;
+      : `An earlier join, rename or cluster shutdown has not finished on ${host.name}. Read ${found}/log there. If it has stopped, fix the cause and run: systemctl start ${UNIT}`;
   return [{ id: 'job', title: 'The host can complete the change by itself', state: 'fail', detail }];
 }
 
@@ -89,10 +94,12 @@ export interface NodeJob {
   readonly directory: string;
   /** By their names. `job.sh` is the script. */
   readonly files: Readonly<Record<string, string>>;
+  /** The text of its unit, if that is not the usual one. */
+  readonly unit?: string;
 }
 
-export async function uploadJob(link: RemoteHost, { directory, files }: NodeJob): Promise<void> {
-  const all = { ...files, unit: JOB_UNIT.replaceAll('@DIRECTORY@', directory) };
+export async function uploadJob(link: RemoteHost, { directory, files, unit = JOB_UNIT }: NodeJob): Promise<void> {
+  const all = { ...files, unit: unit.replaceAll('@DIRECTORY@', directory) };
   const input = Object.entries({ ...all, sums: formatSums(all) })
     .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
     .join('');
@@ -119,21 +126,24 @@ export const listFailures = (lines: readonly string[]): string[] =>
     return reason === undefined || reason === title ? `"${title}" failed.` : `"${title}" failed: ${reason}`;
   });
 
+/** Starts a job that was uploaded, and does not wait for it. */
+export async function startJob(link: RemoteHost, directory: string): Promise<void> {
+  const start = `[ ! -e ${UNIT_FILE} ] || { echo 'Another job has not finished.'; exit 1; }
+: > ${directory}/log && cp ${directory}/unit ${UNIT_FILE} && chmod 644 ${UNIT_FILE} &&
+  systemctl --quiet enable ${UNIT} && durable ${UNIT_FILE} /etc/systemd/system /etc/systemd/system/*.wants &&
+  systemctl start --no-block ${UNIT} && exit
+systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
+  await connectTo(link).shell(start, 4 * ASK_MS);
+}
+
 /**
  * Runs a job that was uploaded. Resolves to the failures of steps that the job could do without. `undone`: a sentence about the node
  * after the job has undone its steps.
  */
 export async function runJob(link: RemoteHost, { directory }: NodeJob, log: Say, undone: string): Promise<string[]> {
   const { name } = link.entry;
-  const start = `[ ! -e ${UNIT_FILE} ] || { echo 'Another job has not finished.'; exit 1; }
-: > ${directory}/log && cp ${directory}/unit ${UNIT_FILE} && chmod 644 ${UNIT_FILE} &&
-  systemctl --quiet enable ${UNIT} && durable ${UNIT_FILE} /etc/systemd/system /etc/systemd/system/*.wants &&
-  systemctl start --no-block ${UNIT} && exit
-systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
   // The job may have started although the answer was lost, so only the node can tell.
-  const startError = await connectTo(link)
-    .shell(start, 4 * ASK_MS)
-    .then(() => '', messageOf);
+  const startError = await startJob(link, directory).then(() => '', messageOf);
   const { lines, outcome } = await followScript(link, directory, log);
   const failures = listFailures(lines).map(fullSentence);
   if (outcome === 'done') return failures;

@@ -1,0 +1,155 @@
+/** Plans the shutdown of a whole cluster: its checks, and the steps that node-scripts/shutdown.sh takes. Pure. */
+import { listed, listNames } from '../../../../agent/core/conf/named-node.ts';
+import { counted, isOrAre } from '../../../../agent/core/counted.ts';
+import type { Result } from '../../../../agent/core/result.ts';
+import { guestName } from '../../../../agent/core/rolling/facts.ts';
+import type { Check, GuestView, PlannedHostStep, ProcedurePlan, ShutdownRequest } from '../../api.ts';
+import type { Features } from '../driver.ts';
+import type { NodeFacts } from './facts.ts';
+
+/** With quorum, the start waits this long for missing nodes, and as long again for storage. */
+export const WAIT_MINUTES = 15;
+
+export interface ShutdownNode extends NodeFacts {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly hostId: string;
+}
+
+export interface ShutdownFacts {
+  readonly cluster: string;
+  readonly kind: Features['shutdown']['kind'];
+  /** The online nodes that have answered. */
+  readonly nodes: readonly ShutdownNode[];
+  readonly offline: readonly string[];
+  /** Sentences that forbid any shutdown now. */
+  readonly obstacles: readonly string[];
+  /** Whether HA of Proxmox VE must be disarmed. */
+  readonly disarming: Result<boolean, string>;
+  readonly running: readonly Pick<GuestView, 'kind' | 'name' | 'vmid'>[];
+  readonly hasQDevice: boolean;
+}
+
+export const usesPacemaker = ({ nodes }: ShutdownFacts): boolean => nodes.some(({ pacemaker }) => pacemaker !== null);
+
+/** A flag that the administrator has set, or may have set, is left alone. */
+export const setsNoout = ({ ceph }: NodeFacts): boolean => ceph?.hasNoout.ok === true && !ceph.hasNoout.value;
+
+/** The startup orders that occur, lowest first. The guests without one form a further step. */
+export const listOrders = ({ nodes }: ShutdownFacts): number[] =>
+  [...new Set(nodes.flatMap(({ guests }) => guests.flatMap(({ startup }) => startup.order ?? [])))].sort(
+    (a, b) => a - b,
+  );
+
+function listPacemakerObstacles(facts: ShutdownFacts): string[] {
+  if (facts.kind !== 'pacemaker' && !usesPacemaker(facts)) return [];
+  const without = facts.nodes.filter(({ pacemaker }) => pacemaker === null);
+  const status = facts.nodes[0]?.pacemaker;
+  if (without.length > 0 || !status) return [`Pacemaker is not running on ${listNames(without)}. Start it first.`];
+  if (status.isPaused) return ['Pacemaker is in maintenance mode, and would stop no resource. End that first.'];
+  if (status.stopsAll) return ['The cluster property stop-all-resources is set. Remove it first.'];
+  const unclean = status.nodes.filter(({ state }) => state === 'unclean');
+  const stuck = status.resources.flatMap(({ id, isManaged, state }) =>
+    state === 'blocked' || (!isManaged && state !== 'stopped') ? id : [],
+  );
+  return [
+    ...(unclean.length > 0 ? [`Pacemaker is waiting for the fencing of ${listNames(unclean)}.`] : []),
+    ...(stuck.length > 0
+      ? [`Pacemaker cannot stop ${listed(stuck)}, which ${isOrAre(stuck)} unmanaged or blocked. Fix that first.`]
+      : []),
+  ];
+}
+
+/** A shutdown with a time limit may be for a failing UPS, so these only warn then. */
+function listRisks({ nodes, running }: ShutdownFacts): string[] {
+  const locks = new Map(nodes.flatMap(({ guests }) => guests.map(({ lock, vmid }) => [vmid, lock])));
+  const busy = running.flatMap((guest) => {
+    const lock = locks.get(guest.vmid) ?? null;
+    return lock === null ? [] : `${guestName(guest)} is locked (${lock}), and cannot shut down until that ends.`;
+  });
+  const silent = nodes.flatMap(({ ceph, name }) =>
+    ceph?.hasNoout.ok === false ? `${name} cannot set noout in Ceph. ${ceph.hasNoout.error}` : [],
+  );
+  return [...busy, ...silent];
+}
+
+function listChecks(facts: ShutdownFacts, { killAfterS }: ShutdownRequest): Check[] {
+  const { disarming, obstacles, offline } = facts;
+  const check = (id: string, title: string, state: Check['state'], sentences: readonly string[]): Check[] =>
+    sentences.length === 0 ? [] : [{ id, title, state, detail: sentences.join(' ') }];
+  const refusals =
+    obstacles.length > 0 ? obstacles : [...(disarming.ok ? [] : [disarming.error]), ...listPacemakerObstacles(facts)];
+  if (refusals.length > 0) return check('ready', 'The cluster cannot be shut down now', 'fail', refusals);
+  const absence = `The start does not wait for ${listed(offline)}, and HA may fence a node that is offline then.`;
+  return [
+    ...check('risks', 'The shutdown may not be clean', killAfterS === null ? 'fail' : 'warn', listRisks(facts)),
+    ...check('offline', 'Offline nodes take no part', 'warn', offline.length === 0 ? [] : [absence]),
+  ];
+}
+
+function listNotes({ hasQDevice, kind, nodes, running }: ShutdownFacts, { killAfterS }: ShutdownRequest): string[] {
+  const resources = (nodes[0]?.pacemaker?.resources ?? []).filter((one) => !one.isFenceDevice && one.nodes.length > 0);
+  const limit =
+    killAfterS === null
+      ? 'If a guest does not stop, the nodes wait for your decision.'
+      : `A guest that has not stopped after ${killAfterS} s is powered off.`;
+  const stopping =
+    kind === 'pacemaker'
+      ? `Pacemaker stops ${counted(resources.length, 'resource')} in the order of its constraints. If a stop fails, the nodes wait for you. Anything that Pacemaker does not manage ends with its node.`
+      : `The nodes shut down ${counted(running.length, 'guest')} in reverse startup order. ${limit}`;
+  return [
+    `${stopping} The nodes then power off, even if this app has lost its connection.`,
+    `At their next boot, the nodes start what was running and resume HA, even if nobody opens this app. Once they have quorum, they wait up to ${WAIT_MINUTES} minutes for missing nodes, and as long for storage.`,
+    `Switch off ${hasQDevice ? 'the QDevice, ' : ''}external storage and switches after the nodes, and switch them on first.`,
+  ];
+}
+
+function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
+  const { kind, disarming, nodes, running } = facts;
+  const steps: PlannedHostStep[] = [];
+  const add = (title: string, command: string | null, on = nodes): void =>
+    void steps.push({
+      id: `${steps.length}`,
+      title,
+      command,
+      where: on.length === nodes.length ? 'all nodes' : listNames(on),
+    });
+  const first = nodes.slice(0, 1);
+  const disarms = disarming.ok && disarming.value;
+  const hasPacemaker = usesPacemaker(facts);
+  const orderOf = new Map(nodes.flatMap(({ guests }) => guests.map(({ startup, vmid }) => [vmid, startup.order])));
+  const groups = [...listOrders(facts), null]
+    .map((order) => running.filter(({ vmid }) => (orderOf.get(vmid) ?? null) === order).map(guestName))
+    .filter((group) => group.length > 0);
+  const flagging = nodes.filter(setsNoout);
+  const monitors = nodes.filter(({ ceph }) => ceph?.isMonitor);
+  const others = nodes.filter((node) => !monitors.includes(node));
+
+  if (disarms) add('Disarm HA', 'ha-manager crm-command disarm-ha ignore', first);
+  if (hasPacemaker && kind === 'agent') add('Pause HA', 'crm_attribute --name maintenance-mode --update true', first);
+  add('Record what is running, and hold the starts at the next boot', null);
+  for (const group of groups.toReversed()) add(`Shut down ${listed(group)}`, null);
+  if (hasPacemaker) add('Stop all resources', 'crm_attribute --name stop-all-resources --update true', first);
+  if (flagging.length > 0) add('Set noout in Ceph', 'ceph osd set noout', flagging);
+  if (hasPacemaker) add('Stop Pacemaker', 'systemctl stop pacemaker');
+  for (const group of [others, monitors]) if (group.length > 0) add('Power off', 'systemctl poweroff', group);
+  add('After the next boot, wait for all nodes', null);
+  if (hasPacemaker) add('Start Pacemaker', 'systemctl start pacemaker');
+  if (flagging.length > 0) add('Unset noout in Ceph', 'ceph osd unset noout', flagging);
+  if (hasPacemaker)
+    add('Start the resources on their former nodes', 'crm_attribute --name stop-all-resources --delete', first);
+  if (groups.length > 0) add('Start the guests that were running, in startup order', null);
+  if (disarms) add('Arm HA', 'ha-manager crm-command arm-ha', first);
+  return steps;
+}
+
+export const planFrom = (facts: ShutdownFacts, request: ShutdownRequest): ProcedurePlan => ({
+  tool: null,
+  checks: listChecks(facts, request),
+  notes: listNotes(facts, request),
+  steps: listSteps(facts),
+  losses: [],
+  tolerance: null,
+  confirmations: [{ id: 'power-off', text: `Power off ${listNames(facts.nodes)}. Powering them on needs no guest.` }],
+  passwords: [],
+});

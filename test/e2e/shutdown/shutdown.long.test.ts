@@ -1,0 +1,80 @@
+/** Shuts the Proxmox VE demo down and starts it again, on the page. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, type OpenPage } from '../app.ts';
+import { DemoApp } from '../serve-demo.ts';
+
+let demo: DemoApp;
+let view: OpenPage;
+
+before(async () => {
+  demo = await DemoApp.open();
+  await demo.api.startDemo('proxmox');
+  view = await openPage(await demo.address());
+  view.page.setDefaultTimeout(30_000);
+});
+after(async () => {
+  await view?.close();
+  await demo?.close();
+});
+
+const bar = () => view.page.getByTestId('shutdown-bar');
+
+async function show(name: string): Promise<void> {
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await view.page.emulateMedia({ colorScheme });
+    await view.screenshot(`shutdown/${name}-${colorScheme}`);
+  }
+}
+
+async function expectCalm(text: string, name: string): Promise<void> {
+  await bar().getByText(text).waitFor();
+  await show(name);
+  assert.doesNotMatch(await view.page.locator('body').innerText(), /Repair|Unreachable|Continue without|No quorum/);
+}
+
+async function shutDown(): Promise<void> {
+  const { page } = view;
+  await page.getByTestId('cluster-menu').click();
+  await page.getByRole('menuitem', { name: 'Shut down cluster…' }).click();
+  const confirm = page.getByRole('dialog').getByRole('button', { name: 'Shut down cluster' });
+  await page.getByText('shut down 5 guests in reverse startup order').waitFor();
+  assert.ok(await confirm.isDisabled());
+  await page.getByLabel('If a guest does not shut down').selectOption('180');
+  await page.getByText('after 180 s is powered off').waitFor();
+  await page.getByTestId('plan-confirmation').check();
+  await show('1-plan');
+  await confirm.click();
+}
+
+test('a cancellation starts the guests again', async () => {
+  await shutDown();
+  await expectCalm('Shut down VM 110', '2-stopping');
+  await bar().getByRole('button', { name: 'Cancel the shutdown' }).click();
+  await bar().getByText('The shutdown of pve-demo was undone.').waitFor();
+});
+
+test('the app is calm while the cluster is off or starting, and the start restores it', async () => {
+  const { page } = view;
+  await shutDown();
+  await expectCalm('No node responds', '3-off');
+  assert.deepEqual(await accessibilityProblems(page), []);
+  await demo.api.labStart('pve1');
+  await expectCalm('Power on pve2 and pve3', '4-no-quorum');
+  await demo.api.labStart('pve2');
+  await bar().getByRole('button', { name: 'Start without pve3' }).waitFor();
+  await expectCalm('The nodes wait for pve3', '5-waiting');
+  await bar().getByRole('button', { name: 'Start cluster…' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Start cluster' }).click();
+  await bar().getByText('pve-demo has started.').waitFor();
+  await show('6-started');
+  const { guests } = await demo.api.guests(demo.cluster('pve-demo').id);
+  assert.deepEqual(
+    guests.map(({ node, state }) => `${node} ${state}`),
+    ['pve1', 'pve2', 'pve3', 'pve3', 'pve1'].map((node) => `${node} running`),
+  );
+  assert.equal(demo.cluster('pve-demo').health.label, 'Healthy');
+  await bar().getByRole('button', { name: 'Dismiss' }).click();
+  await bar().waitFor({ state: 'detached' });
+});

@@ -1,0 +1,167 @@
+/** Runs the jobs of a cluster shutdown in folders, against fake programs of Proxmox VE, for the faults that the real clusters lack. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
+import { until } from '../../../agent/os/wait.ts';
+import { formatJobFiles } from '../../../electron/host/drivers/shutdown/job-files.ts';
+import { factsOf } from './facts.ts';
+
+const NODES = [1, 2, 3];
+
+const PROGRAMS = {
+  'fake-units': '[ "$2" != poweroff ] || echo "off $NODE" >> "$ROOT/events"',
+  qm: `case $1 in
+  start) touch "$ROOT/$NODE/running/$2" ;;
+  shutdown) [ ! -e "$ROOT/hung-$2" ] || exit 1; rm "$ROOT/$NODE/running/$2" ;;
+  stop) rm "$ROOT/$NODE/running/$2" ;;
+esac
+echo "$1 $2" >> "$ROOT/events"`,
+  'ha-manager': `[ ! -e "$ROOT/ha-fails" ] || [ "$2" = arm-ha ] || { echo 'no manager'; exit 1; }
+echo "$2" >> "$ROOT/events"
+if [ "$2" = arm-ha ]; then echo '{}'; else echo '{"disarm":{"state":"disarmed"}}'; fi > "$ROOT/pve/ha/manager_status"`,
+  pvesm: '[ -e "$ROOT/nas-down" ] || echo "nas nfs active"',
+};
+
+/** The clock runs twenty times as fast. */
+const OVERRIDES = `list_proxmox_guests() { ls "$ROOT/$NODE/running"; }
+now() { echo $(( $(date +%s%3N) / 50 )); }
+sleep() { command sleep 0.05; }
+mark() { true > "$dir/mark.$1"; }
+durable() { :; }
+logger() { :; }
+`;
+
+function open(t: TestContext, killAfterS: number | null = null) {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-shutdown-'));
+  const ended = new AbortController();
+  t.after(() => {
+    ended.abort();
+    rmSync(root, { recursive: true, force: true, maxRetries: 5 });
+  });
+  const write = (path: string, text = ''): void => {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text, { mode: 0o755 });
+  };
+  const read = (path: string): string => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : '');
+  const setOnline = (ids: readonly number[]): void =>
+    write(
+      'pve/.members',
+      `"quorate": ${Number(ids.length > 1)}\n${ids.map((id) => `"id": ${id}, "online": 1\n`).join('')}`,
+    );
+  for (const [name, text] of Object.entries(PROGRAMS)) write(`bin/${name}`, `#!/bin/sh\n${text}\n`);
+  write('pve/ha/manager_status', '{}');
+  setOnline(NODES);
+  const facts = factsOf();
+  for (const node of facts.nodes) {
+    const { nodeId } = node;
+    const files = formatJobFiles(facts, node, { id: 'a1', author: 'ann', killAfterS });
+    // The job must reach neither the systemd nor the files of this machine.
+    const script = (files['job.sh'] ?? '')
+      .replaceAll('systemctl', 'fake-units')
+      .replaceAll(
+        /\/etc\/pve\/local|\/etc\/systemd\/system|\/proc\/sys\/kernel\/random|\/run(?=\/watchdog)/g,
+        `${root}/${nodeId}`,
+      )
+      .replaceAll('/etc/pve', `${root}/pve`)
+      .replace(/^run_shutdown_job$/m, () => `${OVERRIDES}run_shutdown_job`);
+    for (const [name, text] of Object.entries({ ...files, 'job.sh': script })) write(`${nodeId}/job/${name}`, text);
+    write(`${nodeId}/boot_id`, 'first');
+    write(`${nodeId}/qemu-server/${99 + nodeId}.conf`, nodeId === 1 ? 'scsi0: nas:100/disk.raw\n' : '');
+    write(`${nodeId}/running/${99 + nodeId}`);
+  }
+  const run = (ids: readonly number[]): Promise<unknown> =>
+    Promise.all(
+      ids.map((id) =>
+        promisify(execFile)('sh', [`${root}/${id}/job/job.sh`, `${root}/${id}/job`], {
+          env: { PATH: `${root}/bin:/usr/bin:/bin`, ROOT: root, NODE: `${id}` },
+          signal: ended.signal,
+          timeout: 120_000,
+        }),
+      ),
+    );
+  return {
+    write,
+    read,
+    run,
+    setOnline,
+    remove: (path: string) => rmSync(join(root, path)),
+    listEvents: () => read('events').trim().split('\n').filter(Boolean),
+    listShared: () => readdirSync(join(root, 'pve')).sort(),
+    boot(ids: readonly number[]) {
+      write('events');
+      for (const id of ids) write(`${id}/boot_id`, 'second');
+      return run(ids);
+    },
+    async waitForState(id: number, state: string) {
+      assert.ok(await until(() => read(`${id}/job/state`) === `${state}\n`, 60_000, 20), read(`${id}/job/log`));
+    },
+  };
+}
+
+test('guests stop and start in the order of the whole cluster, and wait only for their own storage', async (t) => {
+  const cluster = open(t);
+  await cluster.run(NODES);
+  assert.deepEqual(cluster.listEvents().slice(0, 4), ['disarm-ha', 'shutdown 102', 'shutdown 100', 'shutdown 101']);
+  assert.deepEqual(cluster.listEvents().slice(4).sort(), ['off 1', 'off 2', 'off 3']);
+  cluster.write('nas-down');
+  const booting = cluster.boot(NODES);
+  await cluster.waitForState(1, 'starting storage nas');
+  assert.deepEqual(cluster.listEvents(), ['start 101']);
+  cluster.remove('nas-down');
+  await booting;
+  assert.deepEqual(cluster.listEvents(), ['start 101', 'start 100', 'start 102', 'arm-ha']);
+  assert.deepEqual([cluster.read('3/job/outcome'), cluster.listShared()], ['done\n', ['.members', 'ha']]);
+});
+
+test('nothing stops if the app has ended before it started every job', async (t) => {
+  const cluster = open(t);
+  await cluster.run([1, 2]);
+  assert.deepEqual(cluster.listEvents(), ['arm-ha']);
+  assert.match(cluster.read('1/job/log') + cluster.read('2/job/log'), /The job has not started on pve3/);
+  assert.deepEqual([cluster.read('1/job/outcome'), cluster.listShared()], ['undone\n', ['.members', 'ha']]);
+});
+
+test('nothing stops if HA cannot be disarmed', async (t) => {
+  const cluster = open(t);
+  cluster.write('ha-fails');
+  await cluster.run(NODES);
+  assert.deepEqual(cluster.listEvents(), ['arm-ha']);
+  assert.match(cluster.read('1/job/log'), /no manager\nFailed: Suspend HA/);
+});
+
+test('with a time limit, a guest that does not stop is powered off without a question', async (t) => {
+  const cluster = open(t, 10);
+  cluster.write('hung-100');
+  await cluster.run(NODES);
+  assert.deepEqual(cluster.listEvents().slice(1, 4), ['shutdown 102', 'stop 100', 'shutdown 101']);
+  assert.match(cluster.read('1/job/log'), /was powered off\.\nFailed: Shut down VM 100/);
+});
+
+test('a node that restarts during the shutdown cancels it', async (t) => {
+  const cluster = open(t);
+  cluster.write('hung-100');
+  cluster.write('3/job/boot', 'earlier');
+  await cluster.run(NODES);
+  assert.deepEqual(
+    cluster.listEvents().filter((event) => event.startsWith('off')),
+    [],
+  );
+  assert.match(cluster.read('3/job/log'), /restarted during the shutdown/);
+  assert.equal(cluster.read('pve/ha/manager_status').trim(), '{}');
+});
+
+test('without the app, the nodes start without a missing one after their time, and it follows later', async (t) => {
+  const cluster = open(t);
+  await cluster.run(NODES);
+  for (const id of NODES) cluster.write(`${id}/job/settings`, `${cluster.read(`${id}/job/settings`)}wait_s=60\n`);
+  cluster.setOnline([1, 2]);
+  await cluster.boot([1, 2]);
+  assert.deepEqual(cluster.listEvents(), ['start 101', 'start 100', 'arm-ha']);
+  cluster.setOnline(NODES);
+  await cluster.boot([3]);
+  assert.deepEqual([cluster.listEvents(), cluster.listShared()], [['start 102'], ['.members', 'ha']]);
+});
