@@ -5,7 +5,7 @@
 
 /** The folders of agent/core. Each may import those after it, and none beside it. */
 const pureFloors = [
-  'changes|read-host',
+  'changes|drill|read-host',
   'guests|pacemaker|pmxcfs|probe|rollout',
   'engine',
   'repair|rolling|support-report',
@@ -34,6 +34,7 @@ const floors = [
 /** The folders of the desktop's back end. Each may import those after it. */
 const hostFloors = [
   'calls',
+  'drill',
   'drivers',
   'network|incidents|task-log|guests|rolling',
   'fleet',
@@ -49,6 +50,7 @@ const pageFloors = [
   'node',
   'topology',
   'overview|repair|rolling|shutdown|timeline|upgrade',
+  'drill',
   'configuration',
   'diagram|hosts|join|may-stop|storage',
   'guests',

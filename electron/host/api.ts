@@ -62,6 +62,7 @@ import type {
 import type { CaptureCalls, CaptureView } from './api/captures.ts';
 import type { CommandCalls, PlannedCommands } from './api/commands.ts';
 import type { TopologyCalls } from './api/topology.ts';
+import type { DrillCalls } from './api/drill.ts';
 import type { HaCalls } from './api/ha.ts';
 import type {
   JoinAddresses,
@@ -94,6 +95,7 @@ export type * from './api/captures.ts';
 export type * from './api/commands.ts';
 export type * from './api/health.ts';
 export type * from './api/clusters.ts';
+export type * from './api/drill.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
 export type * from './api/local-files.ts';
@@ -179,6 +181,7 @@ export type OperationKind =
   | 'repair'
   | 'apply-firewall'
   | 'test-network'
+  | 'drill'
   | 'change-guests'
   | 'change-storage'
   | 'download-image'
@@ -415,6 +418,7 @@ export interface BackendApi
     StorageCalls,
     GuestPageCalls,
     OtherNodesCalls,
+    DrillCalls,
     HaCalls,
     IncidentCalls,
     OffNodeCalls,

@@ -15,6 +15,7 @@ import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
 import { OpenCaptures } from './captures/open-captures.ts';
 import { runChange, runReading } from './command-scope.ts';
 import { Consoles } from './consoles.ts';
+import { Drills } from './drill/drills.ts';
 import { findMissedChanges, noteVersions } from './drivers/adopted/missed-changes.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
@@ -86,6 +87,7 @@ export class HostApp {
   readonly #checkups: Checkups;
   readonly #diagnoses: Diagnoses;
   readonly #applyChecks: ApplyChecks;
+  readonly #drills: Drills;
   readonly #networkTests: NetworkTests;
   readonly #linkHistories: LinkHistories;
   readonly #adopted: AdoptedHistory;
@@ -182,6 +184,7 @@ export class HostApp {
     });
     this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, warn);
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
+    this.#drills = new Drills(options.settingsDirectory, warn, () => context);
     this.#linkHistories = new LinkHistories(this.#fleet);
     options.warnings?.forEach(warn);
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
@@ -214,6 +217,7 @@ export class HostApp {
       movingHosts: this.#movingHosts,
       captures: this.#captures,
       commandLog,
+      drills: this.#drills,
       checkups: this.#checkups,
       diagnoses: this.#diagnoses,
       applyChecks: this.#applyChecks,
@@ -262,7 +266,7 @@ export class HostApp {
       clusters: clusters.map((cluster) =>
         this.#shutdowns.addTo(
           withCheckup(
-            this.#applyChecks.addTo(cluster),
+            this.#applyChecks.addTo(this.#drills.addTo(cluster)),
             this.#checkups.stateOf(cluster),
             this.#diagnoses.stateOf(cluster),
           ),
@@ -307,6 +311,7 @@ export class HostApp {
     this.#opened.screens.closeAll();
     this.#opened.uploads.closeAll();
     this.#linkHistories.close();
+    this.#drills.close();
     this.#rolling.close();
     this.#shutdowns.close();
     this.#returning?.close();

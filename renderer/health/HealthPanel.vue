@@ -20,7 +20,7 @@ import { useHealth } from './store.ts';
 import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
 import IconButton from '../ui/IconButton.vue';
-import { clockTime, duration } from '../words/time.ts';
+import { clockTime, duration, shortDate } from '../words/time.ts';
 import ProblemCard from './ProblemCard.vue';
 
 /** The six checks. One is open at a time, at first that with the worst problem, and the diagram marks what it is about. */
@@ -55,6 +55,12 @@ const now = useNow();
 const coarseNow = computed(() => Math.ceil(now.value / 10_000) * 10_000);
 const describeAge = (measuredMs: number | null): string =>
   measuredMs === null ? 'now' : `${duration(coarseNow.value - measuredMs)} ago`;
+const drilled = computed(() => {
+  const failover = cluster.drill?.failover ?? null;
+  if (failover === null) return null;
+  const when = `${shortDate(failover.atMs)} (${failover.title})`;
+  return failover.hasPassed ? `Last confirmed by a drill: ${when}.` : `The last drill failed: ${when}.`;
+});
 const gaps = computed(() => (cluster.checkup.last === null ? [] : uncheckedWords(cluster.checkup.last)));
 const age = computed(() => {
   const { error, isOld, isRunning, last } = cluster.checkup;
@@ -132,6 +138,9 @@ onAsked('check-up', checkAgain);
               </button>
             </template>
           </div>
+          <p v-if="id === 'recovery' && drilled !== null" class="small-text breaks" data-testid="last-drill">
+            {{ drilled }}
+          </p>
           <template v-if="!problems.some(({ isFailure }) => isFailure)">
             <div class="stack-1 muted small-text breaks">
               <p>{{ question }}</p>

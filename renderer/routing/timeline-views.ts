@@ -1,5 +1,5 @@
 /** The views of the timeline, and their filters, which are part of the address: `#/timeline/lines?node=pve3`. */
-import { Activity, Logs, Siren } from '@lucide/vue';
+import { Activity, FlaskConical, Logs, Siren } from '@lucide/vue';
 import { computed, type WritableComputedRef } from 'vue';
 import { goTo, route } from './route.ts';
 
@@ -8,6 +8,7 @@ export const VIEWS = [
   { value: 'incidents', text: 'Incidents', icon: Siren, key: null },
   { value: 'activity', text: 'Activity', icon: Activity, key: 'a' },
   { value: 'lines', text: 'System log', icon: Logs, key: null },
+  { value: 'drills', text: 'Drills', icon: FlaskConical, key: null },
 ] as const;
 export type View = (typeof VIEWS)[number]['value'] | 'files';
 

@@ -15,6 +15,7 @@ import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import CaptureDialog from '../captures/CaptureDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';
 import ChangeAddressDialog from '../topology/ChangeAddressDialog.vue';
+import DrillDialog from '../drill/DrillDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
 import StandbyDialog from '../topology/StandbyDialog.vue';
 import MarkOffDialog from '../topology/MarkOffDialog.vue';
@@ -87,6 +88,12 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'bridge'"
       :cluster-id="dialogs.current.clusterId"
       bridge="vmbr0"
+      @close="dialogs.close()"
+    />
+    <DrillDialog
+      v-else-if="dialogs.current.kind === 'drill'"
+      :cluster-id="dialogs.current.clusterId"
+      :fault="dialogs.current.fault"
       @close="dialogs.close()"
     />
     <DissolveDialog

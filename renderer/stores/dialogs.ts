@@ -1,6 +1,7 @@
 /** The open dialog. There is at most one. */
 import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
+import type { Fault } from '../../agent/core/drill/drill.ts';
 import type { BackupJobView, EngineKind, GuestDetails, GuestView, RepairRequest } from '../../electron/host/api.ts';
 import { afterDiscarding } from './unsaved-dialog.ts';
 
@@ -84,6 +85,7 @@ type OpenDialog =
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'shut-down-cluster'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
+  | { readonly kind: 'drill'; readonly clusterId: string; readonly fault: Fault | null }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'may-stop'; readonly clusterId: string; readonly nodeId: number }

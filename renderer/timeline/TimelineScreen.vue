@@ -2,6 +2,7 @@
 import { ClipboardPaste, Download, FileText, FileUp, Folder, History } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
 import ActivityList from '../activity/ActivityList.vue';
+import DrillList from '../drill/DrillList.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useEventLog } from '../stores/event-log.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -66,6 +67,7 @@ const SUBTITLES = {
   incidents: 'What went wrong and why, based on the node logs',
   activity: 'Who changed what, and what the nodes reported',
   lines: 'Logs of all nodes on a common time base, newest first',
+  drills: 'The failure drills that were run from this computer',
   files: 'What went wrong and why, based on saved logs',
 };
 </script>
@@ -96,6 +98,7 @@ const SUBTITLES = {
           Drop log files, a folder or a support bundle here to analyze them, or connect to a cluster.
           <template #action><NextStep /></template>
         </EmptyState>
+        <DrillList v-else-if="view === 'drills'" :cluster="fleet.cluster" />
         <ClusterLines v-else-if="view === 'lines'" :cluster="fleet.cluster" />
         <ClusterIncidents v-else :cluster="fleet.cluster" />
       </div>

@@ -1,15 +1,17 @@
 <script setup lang="ts">
 import { X } from '@lucide/vue';
-import { computed } from 'vue';
+import { computed, watch } from 'vue';
 import { listNics, listSwitches, nicKey, switchKey } from '../../agent/core/health/topology/cabling.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
+import { askForDrill, offersDrill } from '../drill/drill-state.ts';
+import Button from '../ui/Button.vue';
 import Badge from '../ui/Badge.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
 import FailureEffects from '../may-stop/FailureEffects.vue';
-import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY } from './outcome.ts';
+import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY, toDrillFault } from './outcome.ts';
 import { failLink, toggleFailed, togglePart, whatIf } from './what-if.ts';
 
 /** Says what would happen if the chosen parts failed. */
@@ -44,6 +46,14 @@ const hasUnknownSwitches = computed(
 );
 const outcome = computed(() =>
   whatIf.value !== null && isFailure(whatIf.value) ? outcomeOf(cluster, whatIf.value) : null,
+);
+const fault = computed(() =>
+  whatIf.value !== null && outcome.value?.quorate && offersDrill(cluster) ? toDrillFault(cluster, whatIf.value) : null,
+);
+// During a drill the diagram shows the real state.
+watch(
+  () => cluster.drill?.last.id,
+  () => (whatIf.value = null),
 );
 const failedIds = computed(() => chosen.value.filter(({ status }) => !status.isOut).map(({ nodeId }) => nodeId));
 </script>
@@ -106,6 +116,9 @@ const failedIds = computed(() => chosen.value.filter(({ status }) => !status.isO
         :cut-off="outcome.cutOff"
         :is-quorate="outcome.quorate"
       />
+      <p v-if="fault !== null">
+        <Button size="s" data-testid="what-if-drill" @click="askForDrill(cluster.id, fault)">Run as a drill…</Button>
+      </p>
     </div>
   </section>
 </template>

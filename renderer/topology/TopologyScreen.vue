@@ -2,8 +2,9 @@
 import { Cable, ChevronRight, EllipsisVertical, List, Network, Plus, RefreshCw } from '@lucide/vue';
 import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import LinksPanel from '../addresses/LinksPanel.vue';
-import { linksOf } from '../addresses/choices.ts';
 import type { ClusterMember, HostView } from '../../electron/host/api.ts';
+import DrillMark from '../drill/DrillMark.vue';
+import DrillPanel from '../drill/DrillPanel.vue';
 import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../stores/guests.ts';
 import HealthPanel from '../health/HealthPanel.vue';
@@ -32,8 +33,7 @@ import Views from '../ui/Views.vue';
 import UpgradePanel from '../upgrade/UpgradePanel.vue';
 import QDevicePanel from '../qdevice/QDevicePanel.vue';
 import { namesOrCount } from '../words/host-words.ts';
-import { canRemove, softwareWords } from '../words/cluster-words.ts';
-import { count } from '../words/time.ts';
+import { canRemove } from '../words/cluster-words.ts';
 import AdoptedPanel from './AdoptedPanel.vue';
 import EnginePanel from './EnginePanel.vue';
 import FailurePanel from './FailurePanel.vue';
@@ -49,6 +49,7 @@ import LiveDiagram from './LiveDiagram.vue';
 import { listLiveLinks } from './live-parts.ts';
 import { steady } from '../ui/steady.ts';
 import { NO_FAILURE } from './outcome.ts';
+import { formatSubtitle } from './subtitle.ts';
 import ToleranceList from './ToleranceList.vue';
 import TrialPanel from './TrialPanel.vue';
 import { useArrivals } from './arrivals.ts';
@@ -116,19 +117,7 @@ function selectLink(link: number | null): void {
   goTo({ screen: 'topology', rest: '', query: isNew ? { link: String(link) } : {} }, true);
 }
 
-const subtitle = computed(() => {
-  const shown = cluster.value;
-  if (shown === null) return '';
-  const links = linksOf(shown).length;
-  const engine = softwareWords(shown);
-  const parts = [
-    `${count(shown.members.length, shown.facts.unnamedVotes === undefined && !shown.facts.lacksVotes ? 'node' : 'known node')}${links > 1 ? ` on ${links} links` : ''}`,
-    engine,
-    ...(shown.configVersion === 0 ? [] : [`config version ${shown.configVersion}`]),
-  ];
-  // The space before a dot does not break, so no line begins with one.
-  return parts.join(' · ').replaceAll(' ·', '\u00a0·');
-});
+const subtitle = computed(() => (cluster.value === null ? '' : formatSubtitle(cluster.value)));
 
 const left = useTemplateRef<HTMLElement>('left');
 const { drag, press } = useHostDrag(left, (hostIds) => {
@@ -274,6 +263,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             @more="openMenu"
           >
             <template #default="{ cards, size }">
+              <DrillMark v-if="cluster.drill?.last.outcome === null" :cards="cards" :drill="cluster.drill.last" />
               <TurnMarks
                 v-if="planned || run"
                 :cards="cards"
@@ -317,6 +307,12 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
           <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
           <FailurePanel v-if="whatIf !== null" :cluster="cluster" />
+          <DrillPanel
+            v-if="cluster.drill"
+            :key="cluster.drill.last.id"
+            :cluster="cluster"
+            :drill="cluster.drill.last"
+          />
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
           <LinkDetails
             v-else-if="selectedLink !== null"

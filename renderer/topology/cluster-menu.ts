@@ -1,9 +1,10 @@
 /** The actions for a whole cluster. */
-import { Cable, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
+import { Cable, FlaskConical, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { rollingEntries } from '../rolling/planning.ts';
 import { goTo } from '../routing/route.ts';
+import { askForDrill } from '../drill/drill-state.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useJoining } from '../stores/joining.ts';
@@ -71,6 +72,14 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
   return [
     { kind: 'label', text: cluster.name },
     test,
+    ...(cluster.engine === 'corosync' && cluster.members.length > 1
+      ? procedureEntries(cluster, 'drill', {
+          kind: 'item',
+          text: 'Run a failure drill…',
+          icon: FlaskConical,
+          run: () => askForDrill(clusterId),
+        })
+      : []),
     ...rollingEntries(cluster),
     reportEntry(clusterId),
     ...listCaptureEntries(cluster),

@@ -1,5 +1,6 @@
 /** Asks the forecast what would happen if nodes, a link or hardware failed now, and words its answer on quorum. Pure. */
 import { listNames } from '../../agent/core/conf/named-node.ts';
+import type { Fault } from '../../agent/core/drill/drill.ts';
 import { listFindings } from '../../agent/core/health/checks/answers.ts';
 import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
 import { forecastMembership, nameNodes, type Loss } from '../../agent/core/health/forecast/membership.ts';
@@ -90,6 +91,19 @@ function toLoss(cluster: ClusterView, failure: Failure): Loss {
     ),
     withoutQDevice: parts.length === 0 ? [] : all.filter(losesQDevice),
   };
+}
+
+/** The drill that makes this failure for real. Null if there is none. */
+export function toDrillFault(cluster: ClusterView, failure: Failure): Fault | null {
+  const { nodeIds, ports = [], withoutQDevice = [] } = toLoss(cluster, failure);
+  const [node = '', ...others] = nameNodes(cluster.facts, [...nodeIds, ...ports.map(({ nodeId }) => nodeId)]);
+  const [link, ...moreLinks] = new Set(ports.map((port) => port.link));
+  if (withoutQDevice.length > 0)
+    return node === '' && failure.parts.join() === QDEVICE_KEY ? { kind: 'qdevice' } : null;
+  if (link === undefined) return node !== '' && others.length === 0 ? { kind: 'isolate', node } : null;
+  if (nodeIds.length + moreLinks.length > 0) return null;
+  if (others.length === 0) return { kind: 'link', link, node };
+  return ports.length === cluster.members.length ? { kind: 'link', link, node: null } : null;
 }
 
 export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {

@@ -15,6 +15,8 @@ export const MAX_ACKNOWLEDGED = 2000;
 export interface Acknowledgement extends PastEvent {
   /** The entry of the catalogue. A newer release may have stored one that this release lacks. */
   readonly fault: string;
+  /** It covers all events until then, as for the node of a drill. */
+  readonly untilMs?: number;
 }
 
 export const listAcknowledgements = ({ events = [], fault, id }: Finding): Acknowledgement[] =>
@@ -24,7 +26,10 @@ export const isSameEvent = (a: PastEvent, b: PastEvent): boolean =>
   a.node === b.node && Math.abs(a.atMs - b.atMs) < SAME_EVENT_MS;
 
 export const isAcknowledged = (known: readonly Acknowledgement[], fault: FaultId, event: PastEvent): boolean =>
-  known.some((other) => other.fault === fault && isSameEvent(other, event));
+  known.some(
+    ({ atMs, untilMs = atMs, ...other }) =>
+      other.fault === fault && isSameEvent({ ...other, atMs: Math.min(Math.max(event.atMs, atMs), untilMs) }, event),
+  );
 
 export const formatEventTime = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

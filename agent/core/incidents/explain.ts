@@ -6,6 +6,7 @@ import type { ExplainedNode, Explanation } from './incident.ts';
 import type { LogFile } from './log-file.ts';
 import { withAddressChanges } from './rules/address-change.ts';
 import { withChanges } from './rules/changes.ts';
+import { withDrills } from './rules/drills.ts';
 import { byBegin, coveredBy, duration, listed, type Episode } from './rules/episode.ts';
 import { withFencingCauses, withFencings, withStopAdvice } from './rules/fencing.ts';
 import { withHangs } from './rules/hangs.ts';
@@ -79,7 +80,7 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
   const known = withHangs(timeline, told);
   const chains = withLeadUps(timeline, withFencingCauses([...known, ...decisiveLines(timeline, known)]));
   const all = withWarnings(timeline, [...chains.map(withStopAdvice), ...lesserLines(timeline, chains)]);
-  return [...all, ...standaloneFaults(timeline)].sort(byBegin);
+  return withDrills(timeline, [...all, ...standaloneFaults(timeline)]).sort(byBegin);
 }
 
 /** The files must have ended. Their entries get the corrected times, so they serve for one call. */

@@ -48,7 +48,13 @@ export class SimulatedCluster {
   }
 
   powerOff(server: Server): void {
-    Object.assign(server, { bootMs: null, runningConf: null, expectedVotes: null, isWatchdogArmed: false });
+    Object.assign(server, {
+      bootMs: null,
+      block: null,
+      runningConf: null,
+      expectedVotes: null,
+      isWatchdogArmed: false,
+    });
     for (const guest of this.guests) if (guest.node === server.name) guest.isRunning = false;
   }
 
@@ -89,6 +95,7 @@ export class SimulatedCluster {
   /** Advances the simulation to this time, and applies the effects of all changes since the last call. */
   advance(nowMs: number): void {
     this.nowMs = nowMs;
+    for (const { block } of this.servers) if (block) block.isActive = nowMs >= block.fromMs && nowMs < block.untilMs;
     this.#formMemberships();
     for (const server of this.servers)
       if (server.bootMs !== null && server.trial !== null) this.#runTimer(server, server.trial);

@@ -25,6 +25,7 @@ function findPort(from: Server, to: Server, link: number): number | null {
   const listed = findEntry(from.runningConf, to)?.addresses.find((entry) => entry.link === link);
   const network = to.addresses.indexOf(listed?.address ?? '');
   if (network < 0 || from.cutLinks.includes(network) || to.cutLinks.includes(network)) return null;
+  if (to.block?.isActive === true && to.block.addresses.includes(from.addresses[network] ?? '')) return null;
   const port = bundledLinks(modelOf(from.runningConf ?? ''), 'knet').find((entry) => entry.link === link)?.port ?? 0;
   return port >= OPEN_PORTS.from && port <= OPEN_PORTS.to ? port : null;
 }

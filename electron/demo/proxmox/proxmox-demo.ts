@@ -7,6 +7,8 @@ import type { Lab, LabStatus } from '../../lab/lab.ts';
 import { LINKS } from '../plan.ts';
 import { prepareAnswers } from './answers.ts';
 import { SimulatedCluster } from './cluster.ts';
+import { runDrillScript } from './drill-scripts.ts';
+import { Journal } from './journal.ts';
 import { runScript } from './scripts.ts';
 
 const TICK_MS = 1000;
@@ -17,6 +19,7 @@ export class ProxmoxDemo implements Lab {
   /** The applies of the demo stay in memory. */
   readonly history = new AdoptedHistory(null, () => undefined);
   readonly #cluster = new SimulatedCluster(Date.now());
+  readonly #journal = new Journal();
   readonly #listeners = new Set<(hasChanged: boolean) => void>();
   readonly #timer = setInterval(() => this.#advance(), TICK_MS).unref();
   #state = '';
@@ -31,6 +34,10 @@ export class ProxmoxDemo implements Lab {
     return this.#cluster.hasRolledBack;
   }
 
+  get journal(): Journal['lines'] {
+    return this.#journal.lines;
+  }
+
   isOn(name: string): boolean {
     return this.#cluster.server(name).bootMs !== null;
   }
@@ -42,7 +49,21 @@ export class ProxmoxDemo implements Lab {
   async run(name: string, script: string, input = ''): Promise<Executed> {
     if (script.startsWith('# Change: ') || script.includes('\npvecm add ')) await sleep(CHANGE_MS);
     if (!this.isOn(name)) throw new Error(`${name} is powered off.`);
-    return this.#change(() => runScript(this.#cluster, this.#cluster.server(name), script, input));
+    const server = this.#cluster.server(name);
+    return this.#change(() =>
+      runDrillScript(this.#cluster, this.#journal, server, script)
+        ? { code: 0, stdout: '', stderr: '' }
+        : runScript(this.#cluster, server, script, input),
+    );
+  }
+
+  async migrate(vmid: number, target: string): Promise<void> {
+    await sleep(CHANGE_MS);
+    const cluster = this.#cluster;
+    const guest = cluster.guests.find((own) => own.vmid === vmid);
+    if (guest === undefined || ![guest.node, target].every((name) => cluster.isQuorate(cluster.server(name))))
+      throw new Error('A migration needs quorum on both nodes.');
+    this.#change(() => (guest.node = target));
   }
 
   async status(): Promise<LabStatus> {
@@ -109,6 +130,7 @@ export class ProxmoxDemo implements Lab {
   #advance(): void {
     const cluster = this.#cluster;
     cluster.advance(Date.now());
+    this.#journal.follow(cluster);
     const state = JSON.stringify(
       [cluster.servers, cluster.isDisarmed, cluster.guests, cluster.guests.map((guest) => cluster.haStateOf(guest))],
       (key, value: unknown) => (key === 'lastQuorateMs' || key === 'files' ? undefined : value),

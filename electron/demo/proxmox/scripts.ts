@@ -54,7 +54,7 @@ function probe(call: Call): string {
 
 const READS: readonly Rule[] = [
   [/^ask\(\) \{ printf '%s begin %s\\n' (\S+)/m, answerQuestions],
-  [/^true$/, () => ''],
+  [/(?:^|\n)true$/, () => ''],
   [/^probe_node\(\)/m, () => ''],
   [/^echo "ring \$members"/m, probe],
   [/^resolve\(\) \{/m, ({ server }) => server.addresses.map((address) => `origin ${address} file\n`).join('')],

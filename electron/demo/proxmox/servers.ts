@@ -28,6 +28,13 @@ export interface Server {
   bootMs: number | null;
   isIsolated: boolean;
   cutLinks: readonly number[];
+  /** A failure drill drops the packets from these addresses. */
+  block: {
+    readonly addresses: readonly string[];
+    readonly fromMs: number;
+    readonly untilMs: number;
+    isActive: boolean;
+  } | null;
   key: string | null;
   /** /etc/corosync/corosync.conf, this node's copy of /etc/pve/corosync.conf, and the file that its Corosync runs. */
   diskConf: string | null;
@@ -78,6 +85,7 @@ export function createServers(nowMs: number): Server[] {
       bootMs: nowMs - UPTIME_MS,
       isIsolated: false,
       cutLinks: [],
+      block: null,
       key: own && 'the key of the cluster',
       diskConf: own,
       sharedConf: own,

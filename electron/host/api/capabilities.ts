@@ -23,6 +23,7 @@ export type ProcedureId =
   | 'rolling'
   | 'shutdown'
   | 'firewall'
+  | 'drill'
   | 'bridges'
   | 'guests'
   | 'guestConsoles'

@@ -12,6 +12,7 @@ import type { NodeStatus } from '../../../agent/core/health/cluster/node-state.t
 import type { PortStatus } from '../../../agent/core/health/cluster/port-state.ts';
 import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
+import type { DrillView } from './drill.ts';
 import type { CheckupState } from './health.ts';
 import type { DiagnosisState } from './repair.ts';
 import type { AdoptedCluster } from './hosts.ts';
@@ -178,6 +179,8 @@ export interface ClusterState {
   readonly watchdog?: ArmedWatchdog;
   /** Missing with our agent, without HA software, and when no node has told. */
   readonly fencing?: FencingSetup;
+  /** Missing until a failure drill was run with these settings. */
+  readonly drill?: DrillView;
   /** Its last rolling update or reboot; missing when none is known. */
   readonly rolling?: RollingView;
   /** It is shutting down, off or starting on purpose. `health` and `findings` then leave out what that explains. */

@@ -4,6 +4,7 @@ import { captureCalls } from './captures.ts';
 import { commandCalls } from './commands.ts';
 import { confCalls } from './conf.ts';
 import { consoleCalls } from './consoles.ts';
+import { drillCalls } from './drill.ts';
 import { fileCalls } from './files.ts';
 import { firewallCalls } from './firewall.ts';
 import { guestCalls } from './guests.ts';
@@ -37,6 +38,7 @@ export const calls: Calls = {
   ...guestCalls,
   ...storageCalls,
   ...haCalls,
+  ...drillCalls,
   ...incidentCalls,
   ...captureCalls,
   ...commandCalls,

@@ -5,6 +5,7 @@ import { adviseOnReturn } from '../../../agent/core/health/faults/return-advice.
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
 import type { OpenCaptures } from '../captures/open-captures.ts';
 import type { Consoles } from '../consoles.ts';
+import type { Drills } from '../drill/drills.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
@@ -25,6 +26,7 @@ export interface CallContext extends DriverContext {
   readonly captures: OpenCaptures;
   readonly commandLog: CommandLog;
   readonly consoles: Consoles;
+  readonly drills: Drills;
   readonly screens: Screens;
   readonly uploads: Uploads;
   readonly networkTests: NetworkTests;

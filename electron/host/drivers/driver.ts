@@ -148,6 +148,9 @@ export interface Features {
     readonly planDisarm?: Method<[], Promise<Result<boolean, string>>>;
   };
 
+  /** Failure drills are the same on every type. A driver has this only if test/hosts/drill has passed on its type. */
+  readonly drill: true;
+
   readonly firewall: {
     readonly program: 'agent' | 'pve-firewall';
     readonly firewall: Answers<'firewall'>;

@@ -130,6 +130,12 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     reason: 'The app can edit the firewall only on Proxmox VE or with the Ringmaster agent.',
     commands: onEach(['pcs', 'crm'], 'firewall-cmd'),
   },
+  drill: {
+    title: 'Run a failure drill',
+    reason: 'Failure drills have not been tested on this type of cluster.',
+    reasons: { corosync: NO_HA },
+    commands: { crm: 'crm cluster crash_test' },
+  },
   bridges: {
     title: 'Create a bridge for guests',
     reason: 'The app changes network interfaces only through the Ringmaster agent.',

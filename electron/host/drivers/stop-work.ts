@@ -8,14 +8,18 @@ import type { ClusterMember, StopDetails } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { runOn } from '../read-host/ask-members.ts';
 
-const askedNode = (fleet: Fleet, { hostId, name, state }: ClusterMember): AskedNode => ({
+export const askedNode = (
+  fleet: Fleet,
+  { hostId, name, state }: ClusterMember,
+  limitMs = CEPH_SCRIPT_MS,
+): AskedNode => ({
   name,
   isInRing: state === 'member',
   shell: async (script) => {
     if (hostId === null) throw new Error('it is not in the list of hosts');
     const { ssh } = fleet.host(hostId);
     if (ssh === null) throw new Error('it is not connected');
-    return runOn({ name, ssh }, script, CEPH_SCRIPT_MS);
+    return runOn({ name, ssh }, script, limitMs);
   },
 });
 

@@ -19,6 +19,7 @@ const record = z.object({
   fault: z.string(),
   node: z.string(),
   atMs: z.number(),
+  untilMs: z.number().exactOptional(),
   savedMs: z.number(),
 });
 const file = z.object({ version: z.literal(VERSION), events: z.array(record) });
@@ -42,7 +43,7 @@ export class Acknowledgements {
 
   /** Keeps those that another running app has saved. Throws a sentence, and then nothing has changed. */
   add(clusterId: string, events: readonly Acknowledgement[], nowMs = Date.now()): void {
-    const added = events.map(({ atMs, fault, node }) => ({ clusterId, fault, node, atMs, savedMs: nowMs }));
+    const added = events.map((event) => ({ clusterId, ...event, savedMs: nowMs }));
     const isNeeded = ({ savedMs }: SavedEvent): boolean => nowMs - savedMs < 2 * RECENT_MS;
     const contents = () => ({ version: VERSION, events: [...this.#load().filter(isNeeded), ...added] });
     if (!isOfDemo(clusterId)) writeSettings(this.#directory, FILE, contents);

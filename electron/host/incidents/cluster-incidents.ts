@@ -2,9 +2,16 @@
 import type { Explanation } from '../../../agent/core/incidents/incident.ts';
 import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
 import { findLines, type FoundLines, type LineQuery } from '../../../agent/core/incidents/nodes/raw-lines.ts';
-import { explainNodes, logText, readNodeLogs, SCRIPT_MS } from '../../../agent/core/incidents/nodes/read-nodes.ts';
+import {
+  explainNodes,
+  logText,
+  readingNotes,
+  readNodeLogs,
+  SCRIPT_MS,
+} from '../../../agent/core/incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../../../agent/core/incidents/nodes/read-nodes.ts';
-import { withinOr } from '../../../agent/os/wait.ts';
+import { within, withinOr } from '../../../agent/os/wait.ts';
+import { ProxmoxDemo } from '../../demo/proxmox/proxmox-demo.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
 
@@ -97,4 +104,39 @@ export async function clusterLines(
 ): Promise<FoundLines & Pick<Explanation, 'notes'>> {
   const { logs, explanation } = await read(fleet, clusterId, query.sinceMs);
   return { ...(await findLines(logs, explanation.nodes, query, Date.now())), notes: explanation.notes };
+}
+
+/** A node that has just died must not hold up the logs of the others. */
+const FOLLOW_MS = 15_000;
+const MAX_FOLLOWED = 200_000;
+
+/** Returns a function that gives the lines of these nodes so far, on the corrected clock. `notes` names the logs that are not whole. */
+export function followLogs(
+  fleet: Fleet,
+  clusterId: string,
+  nodes: readonly string[],
+  range: Pick<LineQuery, 'sinceMs' | 'untilMs'>,
+): () => Promise<Pick<FoundLines, 'lines'> & Pick<Explanation, 'notes'>> {
+  const demo = fleet.demos.isOfProxmox(clusterId) ? fleet.demos.present?.demo : undefined;
+  let logs: readonly NodeLogs[] = [];
+  return async () => {
+    if (demo instanceof ProxmoxDemo)
+      return { lines: demo.journal.filter(({ node }) => nodes.includes(node)), notes: [] };
+    const sources = logSources(fleet, clusterId)
+      .filter(({ node }) => nodes.includes(node))
+      .map(({ node, run }) => ({
+        node,
+        run: (script: string) => within(run(script), FOLLOW_MS, 'it did not respond in time'),
+        before: logs.find((log) => log.node === node),
+      }));
+    logs = await readNodeLogs(sources, range.sinceMs);
+    const clocks = await explainNodes(logs, Date.now(), { nodelist: fleet.cluster(clusterId).members });
+    const { lines } = await findLines(
+      logs,
+      clocks.nodes,
+      { ...range, nodes, text: '', most: MAX_FOLLOWED },
+      Date.now(),
+    );
+    return { lines, notes: readingNotes(logs.filter(({ failure, isCut }) => failure !== null || isCut)) };
+  };
 }

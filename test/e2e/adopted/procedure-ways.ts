@@ -109,6 +109,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),
   shutdown: action(inClusterMenu(/^Shut down cluster/), dialog(/^Shut down prod/)),
   firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: { screen: 'firewall' } },
+  drill: action(inClusterMenu(/^Run a failure drill/), dialog(/^Run a failure drill/)),
   bridges: action(inPalette('Create the bridge'), dialog(/^Create the bridge/)),
   guests: { entry: inSidebar('Guests'), reached: testId('guests') },
   guestConsoles: { entry: inPalette('Open guest console'), reached: called },

@@ -10,33 +10,35 @@ import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
 import type { Features } from '../../../electron/host/drivers/driver.ts';
 import { driverOf } from '../../../electron/host/drivers/pick-driver.ts';
 
-/** Creation is a call on a host, and a rolling update is no call of a driver. */
-const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'> | 'qdeviceRemoval', readonly (keyof BackendApi)[]> =
-  {
-    join: ['preflightJoin', 'join'],
-    removal: ['planRemoval', 'removeNodes'],
-    separation: ['planSeparation', 'separateNode'],
-    rename: ['planRename', 'renameNode'],
-    leftovers: ['cleanUp'],
-    qdevice: ['planWitness', 'addWitness'],
-    qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],
-    dissolution: ['dissolve', 'dependents'],
-    liveChange: ['planLiveChange', 'changeLive'],
-    addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
-    engine: ['planMove', 'moveEngine', 'restartEngine'],
-    agentUpgrade: ['upgradeAgents'],
-    shutdown: ['planShutdown', 'shutDownCluster'],
-    firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
-    bridges: ['planBridge', 'createBridge'],
-    guests: ['guestDetails', 'guestBackups', 'changeGuests'],
-    guestConsoles: ['openGuestConsole', 'openGuestScreen'],
-    guestEditing: ['guestMaterial'],
-    backupJobs: ['backupJobs', 'changeBackupJob'],
-    storage: ['storages', 'storageContent'],
-    storageEditing: ['proveShared', 'changeStorage'],
-    haControl: ['clearHaError', 'pauseHa'],
-    haSetup: ['planHa', 'fenceParameters', 'addToHa', 'removeFromHa', 'setHaRule'],
-  };
+/** Creation is a call on a host, and neither a drill nor a rolling update is a call of a driver. */
+const CALLS: Record<
+  Exclude<keyof Features, 'creation' | 'drill' | 'rolling'> | 'qdeviceRemoval',
+  readonly (keyof BackendApi)[]
+> = {
+  join: ['preflightJoin', 'join'],
+  removal: ['planRemoval', 'removeNodes'],
+  separation: ['planSeparation', 'separateNode'],
+  rename: ['planRename', 'renameNode'],
+  leftovers: ['cleanUp'],
+  qdevice: ['planWitness', 'addWitness'],
+  qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],
+  dissolution: ['dissolve', 'dependents'],
+  liveChange: ['planLiveChange', 'changeLive'],
+  addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
+  engine: ['planMove', 'moveEngine', 'restartEngine'],
+  agentUpgrade: ['upgradeAgents'],
+  shutdown: ['planShutdown', 'shutDownCluster'],
+  firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
+  bridges: ['planBridge', 'createBridge'],
+  guests: ['guestDetails', 'guestBackups', 'changeGuests'],
+  guestConsoles: ['openGuestConsole', 'openGuestScreen'],
+  guestEditing: ['guestMaterial'],
+  backupJobs: ['backupJobs', 'changeBackupJob'],
+  storage: ['storages', 'storageContent'],
+  storageEditing: ['proveShared', 'changeStorage'],
+  haControl: ['clearHaError', 'pauseHa'],
+  haSetup: ['planHa', 'fenceParameters', 'addToHa', 'removeFromHa', 'setHaRule'],
+};
 
 type Kind = Pick<ClusterState, 'adopted' | 'simulated'>;
 const adopted = (found: Partial<NonNullable<Kind['adopted']>>): Kind => ({ adopted: found as Kind['adopted'] });

@@ -15,6 +15,7 @@ const QUERIES: Readonly<Record<string, string>> = {
   'lost-quorum': `no quorum; cluster not ready - no quorum? (500); lost quorum after power outage; /etc/pve is read-only
     pvecm expected 1; activity blocked; partition WITHOUT quorum; corosync won't start after editing the config`,
   'rename-node': `rename host; change hostname of a cluster node; renaming a pve node; wrong node name`,
+  'failure-drill': `test failover; failure drill; test fencing; pull the plug`,
   'off-node': `wake on lan; node powered off most of the time; shut down one node to save power; cold spare node`,
   'shut-down-cluster': `shut down the whole cluster; power off all nodes; ups shutdown; cold start after power work`,
   'replace-node': `delnode; remove dead node from cluster; deleted node still shows in the GUI; replace failed server

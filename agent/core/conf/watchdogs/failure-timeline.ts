@@ -17,7 +17,7 @@ export interface Span {
   readonly latestS: number;
 }
 
-const TITLES = {
+export const TITLES = {
   detection: 'Failure detected',
   membership: 'New membership',
   fencing: 'Node fenced',

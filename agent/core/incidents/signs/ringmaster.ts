@@ -209,6 +209,10 @@ export const ROLLBACK_TIMER: readonly Pattern[] = [
       isReload: method === 'reload',
     }),
   ],
+  [
+    /^The failure drill (\S+) has (?:begun|passed after (\d+) s)/,
+    (id, seconds) => ({ kind: 'drill', id, lastedMs: seconds === '' ? null : Number(seconds) * 1000 }),
+  ],
   [/^The new corosync.conf was confirmed/, { kind: 'confirmed' }],
   [
     /^An address change has begun \(links: ([^)]*)\)/,

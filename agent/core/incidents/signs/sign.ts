@@ -165,6 +165,8 @@ export type Sign =
   | { kind: 'confirmed' }
   /** `links`: the link that changes and the temporary one. Only the beginning names them. */
   | { kind: 'address-change'; state: 'begun' | 'kept' | 'rolled-back'; links: readonly number[] }
+  /** A failure drill begins, or has passed after `lastedMs`. */
+  | { kind: 'drill'; id: string; lastedMs: number | null }
   | { kind: 'mark'; mark: Mark }
   /** `name` completes "during ...". */
   | { kind: 'job'; name: string; isOver: boolean }

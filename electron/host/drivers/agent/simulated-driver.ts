@@ -7,6 +7,7 @@ const {
   addressChange: _addressChange,
   agentUpgrade: _agentUpgrade,
   bridges: _bridges,
+  drill: _drill,
   engine: _engine,
   guestConsoles: _guestConsoles,
   haControl: _haControl,

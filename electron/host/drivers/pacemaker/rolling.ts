@@ -19,7 +19,7 @@ import { askPacemakerHa } from './ha.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
 /** The kernel keeps 15 characters of a program's name. */
-const LISTS_MACHINES = "grep -sxE 'qemu-system-.*|qemu-kvm|kvm' /proc/[0-9]*/comm";
+export const LISTS_MACHINES = "grep -sxE 'qemu-system-.*|qemu-kvm|kvm' /proc/[0-9]*/comm";
 
 /** These are the units that "pcs cluster start" starts. */
 // shellcheck allow SC2046: It prints one word or none.

@@ -2,6 +2,7 @@
 import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts';
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
+import { ProxmoxDemo } from '../../../demo/proxmox/proxmox-demo.ts';
 import { NOT_SIMULATED } from '../../../demo/proxmox/scripts.ts';
 import type { Check } from '../../api.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
@@ -11,9 +12,11 @@ import { compareTolerance } from '../adopted/membership/tolerance.ts';
 import { assignNodeIds } from '../adopted/new-node.ts';
 import { absentOf, surveyCluster, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
-import type { ClusterDriver, DriverContext, Method } from '../driver.ts';
+import type { ClusterDriver, DriverContext, Method, Starts } from '../driver.ts';
+import { startGuestOperation } from '../guest-operation.ts';
 import { planDisarmForShutdown } from './disarm.ts';
 import { proxmoxDriver as real } from './driver.ts';
+import { proxmoxState } from './ha.ts';
 import { predictConf } from './join-forecast.ts';
 import { formatAddCommand } from './join-steps.ts';
 
@@ -51,6 +54,18 @@ const planJoin: PlanJoin = async (fleet, clusterId, [link]) => {
   return { ...procedure, places: [{ nodeId, addresses }], apart: null };
 };
 
+/** The model starts every guest by itself, so it can only migrate them. */
+const migrateGuests: Starts<'changeGuests'> = async (context, clusterId, request) => {
+  const demo = context.fleet.demos.present?.demo;
+  if (request.kind !== 'move' || !(demo instanceof ProxmoxDemo)) throw new Error(NOT_SIMULATED);
+  const { guests } = await proxmoxState(context.fleet, clusterId, true);
+  return startGuestOperation(context, clusterId, request, {
+    guests,
+    cancellable: false,
+    prepare: ({ node, vmid }) => ({ hostId: node, run: () => demo.migrate(vmid, request.target) }),
+  });
+};
+
 /** The applies of the demo must not enter the history of a real cluster with its name. */
 const withOwnHistory =
   <Args extends readonly unknown[], Value>(method: Method<Args, Value>): Method<Args, Value> =>
@@ -77,8 +92,9 @@ export const simulatedProxmoxDriver: ClusterDriver = {
   haState: real.haState,
   standby: real.standby,
 
+  drill: true,
   join: { ...joinWith(planJoin), takesOneHost: true },
   shutdown: { kind: 'proxmox', planDisarm: ({ fleet }, clusterId) => planDisarmForShutdown(fleet, clusterId) },
   ...(real.haControl && { haControl: real.haControl }),
-  ...(real.guests && { guests: { ...real.guests, changeGuests: () => Promise.reject(new Error(NOT_SIMULATED)) } }),
+  ...(real.guests && { guests: { ...real.guests, changeGuests: migrateGuests } }),
 };

@@ -50,7 +50,10 @@ def carry_out(vmid, state, target):
     if not os.path.exists(conf):
         return WRONG_NODE
     if state == 'started' and not is_running(vmid):
+        log(f'starting service vm:{vmid}')
         run_qm('start', vmid)
+        if is_running(vmid):
+            log(f'service status vm:{vmid} started')
     elif state in ('request_stop', 'stopped', 'relocate') and is_running(vmid):
         run_qm('shutdown', vmid, '--timeout', '60', '--forceStop', '1')
     if state in MOVING:

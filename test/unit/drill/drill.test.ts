@@ -1,0 +1,164 @@
+/** The plan, the measurement and the result of a drill. The log lines are invented, in the words of Corosync 3.1 and Pacemaker 3.0. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { drillSchema, NOT_MEASURED, type Drill, type Fault } from '../../../agent/core/drill/drill.ts';
+import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
+import { measureDrill } from '../../../agent/core/drill/measure.ts';
+import { planDrill, toLoss, type DrillScene } from '../../../agent/core/drill/plan.ts';
+import { formatDrillReport } from '../../../agent/core/drill/report.ts';
+import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
+import { formatCib, formatMonitor, type Invented } from '../health/invented-pacemaker.ts';
+import { assessAnswers } from '../health/pacemaker-answers.ts';
+
+const RESOURCES: Invented[] = [
+  { id: 'power', agent: 'stonith:fence_ipmilan', node: 'db3' },
+  { id: 'web', agent: 'ocf:heartbeat:Dummy' },
+];
+const { facts } = assessAnswers({
+  monitor: formatMonitor(RESOURCES),
+  cib: formatCib(RESOURCES),
+  scheduler: `= next\n= loss db1\n * Fence (reboot) db1 'peer is no longer part of the cluster'\n * Move       web      ( db1 -> db2 )\n= times\n`,
+});
+const ISOLATE = { kind: 'isolate', node: 'db1' } as const;
+const POWER = { kind: 'power', node: 'db1' } as const;
+
+function plan(fault: Fault, changes: Partial<DrillScene> = {}) {
+  const scene = describeScene(facts);
+  const forecast = reportForecast(scene, forecastLoss(scene, toLoss(facts.cluster, fault)));
+  const given = { facts, checks: [], forecast, obstacles: [], warnings: [], ...changes };
+  return planDrill(given, { fault, guests: null, watch: null });
+}
+
+const START_MS = Date.UTC(2027, 0, 5);
+type Line = readonly [seconds: number, program: string, text: string, node?: string];
+
+const BEGUN: Line = [0, 'ringmaster', 'The failure drill d-1 has begun'];
+const LOST: Line[] = [
+  BEGUN,
+  [3.5, 'corosync', '[TOTEM ] A processor failed, forming new configuration: token timed out (3650ms)'],
+  [7.9, 'corosync', '[TOTEM ] A new membership (2.1a) was formed. Members left: 1'],
+];
+const fenced = (seconds: number, result = 'OK (complete)'): Line => [
+  seconds,
+  'pacemaker-fenced',
+  `notice: Operation 'reboot' targeting db1 by db3 for pacemaker-controld.7@db2: ${result}`,
+];
+const started = (seconds: number, node = 'db2'): Line => [
+  seconds,
+  'pacemaker-controld',
+  `notice: Result of start operation for web on ${node}: OK`,
+  node,
+];
+const BACK: Line = [60, 'corosync', '[TOTEM ] A new membership (1.1f) was formed. Members joined: 1'];
+
+function measure(lines: readonly Line[], fault: Fault = ISOLATE): Drill {
+  const subject = { id: 'd-1', plan: plan(fault), request: { fault, guests: null, watch: null } };
+  const logged = lines.map(([seconds, program, text, node = 'db2']) => ({
+    time: new Date(START_MS + seconds * 1000).toISOString(),
+    node,
+    program,
+    text,
+  }));
+  return drillSchema.parse({
+    ...subject,
+    format: 1,
+    cluster: 'db',
+    hosts: [],
+    author: 'ann@laptop',
+    appVersion: '1',
+    process: null,
+    startedMs: START_MS,
+    faultMs: START_MS,
+    endedMs: null,
+    outages: [],
+    wasUnattended: false,
+    waitsFor: null,
+    outcome: null,
+    uncleaned: [],
+    away: [],
+    measured: measureDrill(subject, logged) ?? NOT_MEASURED,
+  });
+}
+
+function decide(lines: readonly Line[], sight: Partial<Sight> = {}, fault: Fault = ISOLATE): string {
+  const elapsedS = lines.at(-1)?.[0] ?? 0;
+  const decision = evaluateDrill(measure(lines, fault), {
+    elapsedS,
+    hasAllLogs: true,
+    missing: [],
+    runningTwice: [],
+    ...sight,
+  });
+  return 'outcome' in decision
+    ? `${decision.outcome.kind}: ${[...decision.outcome.reasons, decision.outcome.wayOut].join(' ')}`
+    : `${decision.isBlocked ? 'blocked' : 'free'}: ${decision.waitsFor}`;
+}
+
+test('an isolation blocks both ends, and outlasts the forecast', () => {
+  const { blockS, blocks, forecast, refusals } = plan(ISOLATE);
+  assert.deepEqual(refusals, []);
+  const [own = 0, ...others] = blocks.map(({ sources }) => sources.length);
+  assert.deepEqual(others, [own / 2, own / 2]);
+  assert.deepEqual(forecast.interrupted, [{ name: 'web', isPromotion: false, to: ['db2'] }]);
+  assert.ok(forecast.steps.length === 4 && forecast.steps.every(({ latestS }) => latestS < blockS));
+  assert.deepEqual(plan(POWER).blocks, []);
+});
+
+test('a drill is refused unless the checks pass, the votes hold, and every workload is recovered', () => {
+  const refusalOf = (fault: Fault, changes: Partial<DrillScene>): string => plan(fault, changes).refusals.join(' ');
+  const withCluster = (changes: Partial<typeof facts.cluster>) => ({
+    facts: { ...facts, cluster: { ...facts.cluster, ...changes } },
+  });
+  assert.match(refusalOf(POWER, { checks: [{ id: 'recovery', answer: 'unknown', results: [] }] }), /has no answer/);
+  const effects = [{ name: 'web', fate: 'unknown', to: [] } as const];
+  const forecast = { isQuorate: true, resets: [], effects, basis: '' };
+  assert.match(refusalOf(POWER, { forecast }), /does not recover web/);
+  assert.match(refusalOf(POWER, withCluster({ underWay: ['An apply is running.'] })), /An apply is running/);
+  const { quorum } = facts.cluster;
+  assert.match(refusalOf(POWER, withCluster({ quorum: { ...quorum, quorum: 3 } })), /would lose quorum/);
+  assert.match(refusalOf(ISOLATE, withCluster({ quorum: { ...quorum, quorum: 1 } })), /either side could fence/);
+  assert.match(refusalOf({ kind: 'link', link: 0, node: 'db3' }, withCluster({ links: [0] })), /db3 would be cut off/);
+});
+
+test('the block stays until the workloads run, and the drill passes when the node is back', () => {
+  const recovered = [...LOST, fenced(10), started(11)];
+  assert.match(decide([...LOST, fenced(10)]), /^blocked/);
+  assert.match(decide(recovered), /^free: Waiting for db1 to rejoin/);
+  assert.match(decide([...recovered, BACK], { missing: ['web is not running.'] }), /^free: web is not running/);
+  assert.match(decide([...recovered, BACK], { hasAllLogs: false }), /^free: Waiting for the logs/);
+  assert.match(decide([...recovered, BACK, started(65, 'db3')]), /^passed: .* after 11\.0 s/);
+  assert.match(decide(recovered, { elapsedS: 1000 }), /^failed: db1 has not rejoined/);
+});
+
+test('every surprise fails the drill', () => {
+  assert.match(decide([...LOST, fenced(9, 'Error occurred')]), /^failed: The fencing of db1 failed\..*fix the fence/);
+  assert.match(decide([...LOST, fenced(40)]), /^failed: "Node fenced" came after 40\.0 s/);
+  assert.match(decide(LOST, { elapsedS: 40 }), /^failed: "Node fenced" did not happen/);
+  assert.match(decide(LOST, { elapsedS: 40, hasAllLogs: false }), /^blocked/);
+  assert.match(decide([...LOST, fenced(10), started(11, 'db3')]), /^failed: web was recovered on db3/);
+  assert.match(decide([...LOST, BACK]), /^failed: db1 rejoined before it was fenced/);
+  assert.match(decide(LOST, { runningTwice: ['web'] }), /^failed: web ran on two nodes/);
+  const shutDown: Line = [5, 'corosync', '[CFG   ] Node 1 was shut down by sysadmin'];
+  assert.match(decide([BEGUN, shutDown], {}, POWER), /^failed: db1 was shut down cleanly/);
+});
+
+test('the times of a power cut count from one token timeout before its detection', () => {
+  const later = [...LOST.slice(1), fenced(10), started(11)].map(([seconds, ...rest]): Line => [seconds + 200, ...rest]);
+  assert.match(decide([BEGUN], { elapsedS: 300 }, POWER), /^blocked: Cut the power of db1/);
+  assert.match(decide([BEGUN], { elapsedS: 700 }, POWER), /^stopped/);
+  assert.match(decide([BEGUN, ...later], {}, POWER), /^free: Power db1 on/);
+  const {
+    measured,
+    plan: { forecast },
+  } = measure([BEGUN, ...later], POWER);
+  const [{ earliestS, latestS } = assert.fail()] = forecast.steps;
+  const detectedS = (measured.recovered[0]?.atS ?? 0) - 7.5;
+  assert.ok(earliestS < detectedS && detectedS < latestS);
+});
+
+test('lines before the drill count for nothing, and the report keeps text as text', () => {
+  assert.deepEqual(measure([fenced(-5, 'Error occurred'), BEGUN]).measured.surprises, []);
+  const html = formatDrillReport({ ...measure([...LOST, fenced(9, '<img src=x>')]), cluster: '<b>' });
+  assert.doesNotMatch(html, /<img|<b>/);
+  assert.match(html, /&#60;img src=x&#62;/);
+});
