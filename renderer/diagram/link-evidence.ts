@@ -2,7 +2,8 @@
 import type { ClusterView } from '../../electron/host/api.ts';
 import type { LinkRole } from './link-roles.ts';
 
-type Reports = Pick<ClusterView, 'islands' | 'members' | 'reportedBy' | 'topology'>;
+type Reports = Pick<ClusterView, 'islands' | 'members' | 'reportedBy' | 'topology'> &
+  Partial<Pick<ClusterView, 'facts'>>;
 
 /** The ids of the nodes in each partition. There is none while no node reports a membership. */
 export function listPartitions({ islands, members, reportedBy }: Reports): (readonly number[])[] {
@@ -43,7 +44,8 @@ export function applyEvidence(predicted: LinkRole, cluster: Reports, usesCounter
   const isReported = partitions.some((ids) => ids.some((a) => ids.some((b) => stateOf(a, b, link) !== 'idle')));
   if (!isReported) {
     const isAlone = partitions.length > 0 && partitions.every(({ length }) => length < 2);
-    return { ...predicted, role: isAlone ? 'unused' : 'unknown' };
+    // In a partial capture, the nodes that it does not show may be using the link.
+    return { ...predicted, role: isAlone && cluster.facts?.isPartial !== true ? 'unused' : 'unknown' };
   }
   const { linksInUse } = cluster.topology;
   if (!usesCounters || linksInUse === null) return predicted;

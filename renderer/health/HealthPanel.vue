@@ -79,7 +79,7 @@ onAsked('check-up', checkAgain);
     <header class="head row-1">
       <h2 id="health-title" class="fills">Health</h2>
       <Button
-        v-if="cluster.members.length > 1 && cluster.reportedBy !== null"
+        v-if="cluster.members.length > 1 && cluster.reportedBy !== null && !cluster.facts.lacksVotes"
         size="s"
         variant="ghost"
         :icon="FlaskConical"

@@ -5,6 +5,7 @@ import type { NodeServices } from '../../agent/core/health/topology/services.ts'
 import { useHealth } from '../health/store.ts';
 import DownWords from '../diagram/DownWords.vue';
 import type { NodeFacts } from '../diagram/node-facts.ts';
+import { useFleet } from '../stores/fleet.ts';
 import { useGuests } from '../stores/guests.ts';
 import { count } from '../words/time.ts';
 import { fitChips, listChips } from './workload-chips.ts';
@@ -17,6 +18,7 @@ const { lines, node, services } = defineProps<{
   isFailed: boolean;
 }>();
 
+const fleet = useFleet();
 const guests = useGuests();
 const health = useHealth();
 const chips = computed(() => {
@@ -63,7 +65,7 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
       <span class="fills">CPU {{ percent(node.cpu) }}</span>
       <span v-if="lines > 1">Memory {{ percent(node.memory) }}</span>
     </template>
-    <span v-else>{{ count(node.votes, 'vote') }}</span>
+    <span v-else-if="!fleet.cluster?.facts.lacksVotes">{{ count(node.votes, 'vote') }}</span>
   </span>
 </template>
 

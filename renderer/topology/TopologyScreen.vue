@@ -81,6 +81,8 @@ watch(selected, (now, before) => {
 const trial = computed(() => (cluster.value !== null && isOnTrial(cluster.value) ? cluster.value.trial : undefined));
 const showsSettings = ref(false);
 const failing = computed(() => whatIf.value?.nodeIds ?? []);
+// No failure can be predicted without the votes.
+watch(whatIf, () => cluster.value?.facts.lacksVotes && (whatIf.value = null), { flush: 'sync' });
 watch(
   () => cluster.value?.id,
   () => (whatIf.value = null),

@@ -72,7 +72,7 @@ export function listLiveNodes(
                 : count(votes, 'vote')));
       const isWarning = tone === 'warn' || failures.length > 0;
       const details = [
-        `${name}, ${count(votes, 'vote')}${role === null ? '' : `, ${role}`}`,
+        `${name}${cluster.facts.lacksVotes ? '' : `, ${count(votes, 'vote')}`}${role === null ? '' : `, ${role}`}`,
         isOut ? `${label}: ${words}` : words,
         ...(partition === undefined ? [] : [`Partition ${namePartition(partition.index)}`]),
         ...addresses.map(({ address, link }) => `Link ${link}: ${address}${linksDown.includes(link) ? ' (down)' : ''}`),

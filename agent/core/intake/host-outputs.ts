@@ -1,5 +1,5 @@
 /** The patterns that find the outputs of a node's other tools in a text. Pure. */
-import { FAILURE, RESOURCE_LINE, WORDED_FAILURE } from '../pacemaker/status-text.ts';
+import { FAILURE, RESOURCE_LINE, WORDED_FAILURE } from '../tool-output/pacemaker-lines.ts';
 import { HA_LINE } from '../tool-output/ha-status-text.ts';
 import { NO_CLUSTER } from './known-errors.ts';
 

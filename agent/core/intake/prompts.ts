@@ -4,6 +4,8 @@ export interface Prompt {
   /** The host name in the shell prompt; null without one. */
   readonly host: string | null;
   readonly command: string;
+  /** An ordinary user has run it, without sudo. */
+  readonly lacksRoot?: true;
 }
 
 export const NO_PROMPT: Prompt = { host: null, command: '' };
@@ -28,7 +30,8 @@ function readPrompt(line: string): Prompt | null {
     if (whole === undefined) continue;
     // The output of these comes from other hosts.
     const isRemote = /\b(?:ssh|pdsh|pssh|clush|ansible|exec|for)\b/.test(command);
-    return { host: isRemote || host === 'localhost' ? null : host, command };
+    const lacksRoot = /^\[?(?!root@)[\w.-]+@[^#$]*\$/.test(line) && !/\bsudo /.test(command);
+    return { host: isRemote || host === 'localhost' ? null : host, command, ...(lacksRoot && { lacksRoot }) };
   }
   return null;
 }

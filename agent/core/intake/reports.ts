@@ -2,7 +2,7 @@
 import { dedent, toPlainLines } from './plain-text.ts';
 import { PVEREPORT_TITLE, splitAtPrompts, type Section } from './prompts.ts';
 import { recognizeText } from './recognize.ts';
-import { findToolOutputs, readSection, type ToolOutput } from './tool-outputs.ts';
+import { readSection, type ToolOutput } from './tool-outputs.ts';
 
 export interface NamedText {
   /** With forward slashes. A file in an archive has the archive's name in front. */

@@ -158,13 +158,14 @@ function readPacemaker(lines: readonly string[], first: number): Block {
   return { kind: 'pacemaker', text: `${lines.slice(first, last + 1).join('\n')}\n`, last };
 }
 
-function readBlock({ command, lines }: Section, at: number, isQDevice: boolean): Block | null {
+function readBlock({ command, lacksRoot, lines }: Section, at: number, isQDevice: boolean): Block | null {
   const line = lines[at]?.trim() ?? '';
   if (QUORUM_TITLES.includes(line) || TABLE_HEAD.test(line) || (!isQDevice && FIRST_QUORUM_FIELD.test(line)))
     return readQuorum(lines, at);
   if (FIRST_LINK_LINE.test(line)) return readLinks(lines, at);
   if (SECTION.test(line)) return readConf(lines, at);
-  if (findStoppedDaemon(line) !== undefined) return { kind: 'failure', text: line, last: at };
+  // The tools print the same errors when a running daemon refuses the user.
+  if (findStoppedDaemon(line) !== undefined && !lacksRoot) return { kind: 'failure', text: line, last: at };
   const tag = XML_START.exec(line)?.[1];
   if (tag !== undefined) return readXml(lines, at, tag);
   if (beginsPacemakerText(line)) return readPacemaker(lines, at);

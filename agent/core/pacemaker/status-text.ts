@@ -1,4 +1,5 @@
 /** Rewrites the text of `pcs status`, `crm status` or crm_mon of Pacemaker 1.1 to 3 as the XML that status.ts reads. Pure. */
+import { FAILURE, RESOURCE_LINE, WORDED_FAILURE } from '../tool-output/pacemaker-lines.ts';
 import { escaped } from './xml.ts';
 
 interface Tag {
@@ -20,10 +21,6 @@ interface Line {
   readonly depth: number;
   readonly text: string;
 }
-
-/** A replica of a bundle has its address before the agent. */
-export const RESOURCE_LINE =
-  /^([\w.:-]+)(?: \([\d.:a-f]+\))?\s+\(((?:ocf|stonith|systemd|lsb|service|upstart|nagios|heartbeat):[^\s()]+)\):?\s+(?:\(\S+\) +)?((?:ORPHANED|Started|Stopped|FAILED|Master|Slave|Promoted|Unpromoted|Starting|Stopping|Migrating|Promoting|Demoting|Monitoring)\b.*)$/;
 
 /** Mail wraps long lines, and older versions print a failed action in two. */
 const isUnfinished = (text: string, next: string): boolean =>
@@ -164,15 +161,6 @@ function readResources(lines: readonly Line[], isPaused: boolean): Tag {
   }
   return root;
 }
-
-const OPERATIONS = 'start|stop|monitor|migrate_to|migrate_from|promote|demote|notify|asyncmon|probe';
-export const FAILURE = new RegExp(
-  `^([\\w.:-]+)_(${OPERATIONS})_\\d+ (?:on ([\\w.-]+) '([^']*)'|\\(node=([\\w.-]+),.*\\): (.*))`,
-);
-/** Pacemaker 2.1.2 and later word a failure as a sentence. */
-export const WORDED_FAILURE = new RegExp(
-  `^([\\w.:-]+) (?:\\S+-interval )?(${OPERATIONS}) on ([\\w.-]+) (?:returned '([^']*)'|could not be executed \\(([^:)]*)[:)]) ?(?:\\(?(.*)\\) )?`,
-);
 
 function readFailure({ text }: Line): Tag[] {
   const [, id, operation, node, result, oldNode, oldResult] = FAILURE.exec(text) ?? [];

@@ -206,6 +206,7 @@ test('a dropped pvereport and an archive of captures open as captures, also on t
 
   await dropFile('report.txt', Buffer.from(readRecording('pvereport-failed-guest')));
   await page.getByText('HA resource vm:201 has failed').first().waitFor();
+  await page.getByTestId('node-hp2').getByText('vm:102').waitFor();
   await inBothThemes('partial-failed-guest');
   await page.getByRole('button', { name: 'Unused parts…' }).click();
   await page.getByTestId('capture-notes').getByText('lscpu').waitFor();
@@ -227,11 +228,14 @@ test('the text of pcs status and the error of a tool open as captures, which off
   await paste(readSent('pcs-unclean').find(({ command }) => command === 'pcs status')?.text ?? '');
   await page.getByText('down until hp3 is fenced').first().waitFor();
   await page.getByTestId('node-hp3').waitFor();
+  assert.equal(await page.getByTestId('ask-what-if').count(), 0);
+  assert.doesNotMatch(await page.getByTestId('node-hp1').innerText(), /vote/);
   await inBothThemes('pcs-status');
   await closeCapture();
 
   await paste('ipcc_send_rec[1] failed: Connection refused\n');
   await page.getByText('pve-cluster is not running').first().waitFor();
+  await page.getByText('journalctl -b -u pve-cluster').first().waitFor();
   await inBothThemes('tool-error');
   await page.getByTestId('add-to-capture').click();
   await page.getByRole('menuitem', { name: 'Get the capture script…' }).click();

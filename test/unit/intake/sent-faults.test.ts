@@ -93,6 +93,7 @@ test('the error of a tool names the service that is not running, unless a later 
     assessText(withPrompt(MAJORITY, 'quorum') + error.replace('hp1', 'hp3')).nodes,
     /hp2 online, hp3 stopped/,
   );
+  assert.deepEqual(listFaults(error.replace('root@hp1:~#', 'anna@hp1:~$')), []);
   const standalone = "root@hp1:~# pvecm status\nError: Corosync config '/etc/pve/corosync.conf' does not exist - is\n";
   assert.match(assessText(standalone).refusal ?? '', /in no cluster: pvecm/);
 });

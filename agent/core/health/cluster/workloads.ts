@@ -87,11 +87,28 @@ function listResourceSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'par
   return [...partitions, ...forks].flatMap(sightResources);
 }
 
+/** A partial capture has the processes of few nodes. For the others, "ha-manager status" says what runs. */
+function sightByManager({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'>): Sighting[] {
+  const [main] = partitions.filter(({ quorate }) => quorate);
+  const [ha] = (main?.reporters ?? []).flatMap(
+    ({ observation }) => (observation.partial && valueOf(observation.proxmoxHa)) ?? [],
+  );
+  const isTold = (name: string): boolean =>
+    !ha?.lrms[name]?.isOverdue &&
+    nodes.some(
+      (node) => node.name === name && node.state === 'member' && node.host?.observation.guests.state !== 'known',
+    );
+  const placements = (ha?.manager?.services ?? []).flatMap(({ isRunning, node, sid }) =>
+    isRunning && isTold(node) ? { id: sid, nodes: [node], promotedOn: [], isSingle: true } : [],
+  );
+  return placements.length === 0 ? [] : [{ fromMs: 0, untilMs: 0, placements }];
+}
+
 /** Lists the resources and guests on the reachable nodes. Returns null when no node has reported them. */
 export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Placement[] | null {
   // Our agent reports its guests itself, in more detail.
   const hosts = listLiveHosts(facts).filter(({ observation }) => !hasAgent(observation));
-  const sightings = [...listResourceSightings(facts), ...listGuestSightings(hosts)];
+  const sightings = [...listResourceSightings(facts), ...listGuestSightings(hosts), ...sightByManager(facts)];
   const all = Map.groupBy(
     sightings.flatMap(({ placements }) => placements),
     ({ id }) => id,

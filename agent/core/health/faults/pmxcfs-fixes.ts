@@ -85,6 +85,14 @@ export function restartPveCluster(
  */
 export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'observation' | 'state'>): Remedy {
   const { name, observation, state } = node;
+  // A partial capture offers no repair, which would compare the files first.
+  if (observation.partial !== undefined)
+    return {
+      text: `Read the log of pve-cluster on ${name}, correct the cause, and then start it. The usual causes are a host name that /etc/hosts does not map to the node's address, and a full disk.`,
+      command: 'journalctl -b -u pve-cluster -n 30',
+      doNot:
+        "Do not start pve-cluster while the node's corosync.conf differs from that of the other nodes: that also starts Corosync.",
+    };
   if (state !== 'member' || runsDaemon(observation, 'corosync') !== true)
     return {
       text: '',

@@ -1,6 +1,6 @@
 /** Says what a fault means for this cluster: the guests or resources that it affects, or the tolerance that is lost. Pure. */
 import { counted, isOrAre } from '../../counted.ts';
-import type { Finding } from '../finding.ts';
+import { withEffects, type Finding } from '../finding.ts';
 import { listCriticalNodes } from '../forecast/membership.ts';
 import { isDown } from '../harms.ts';
 import { listNames } from './names.ts';
@@ -78,8 +78,8 @@ function describeSpareLinks({ links = [], ports = [] }: Finding, cluster: ShownC
 
 function describeQuorumRisk(found: Finding, cluster: ShownCluster): string {
   const { fault, nodes } = found;
-  const isHalted = cluster.facts.isPartial === true && !cluster.facts.quorum.quorate;
-  if (cluster.health.level === 'read-only' || isHalted) return describeHalt(cluster);
+  const isHalted = cluster.health.causes.flatMap(withEffects).some((own) => own.fault === 'no-quorum');
+  if (cluster.facts.isPartial ? isHalted : cluster.health.level === 'read-only') return describeHalt(cluster);
   if (fault === 'forced-quorum' || fault === 'forked-nodelist')
     return 'The other nodes can have quorum at the same time, and start the same workloads.';
   if (fault === 'witness-no-vote' || areOut(nodes, cluster)) return describeTolerance(cluster);

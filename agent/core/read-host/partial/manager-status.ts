@@ -7,7 +7,7 @@ import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { readHaStatusText, type HaStatusText } from '../../tool-output/ha-status-text.ts';
 
 /** These tools name nodes, and count no votes. */
-export interface Roster {
+interface Roster {
   /** Null where the text does not say. */
   readonly isQuorate: boolean | null;
   /** `isMember` is null where the text leaves that open. */

@@ -73,7 +73,8 @@ function readNamed(
   const members = nodes.filter((node) => rate(node) !== false);
   const unsure = members.flatMap((node) => (rate(node) === null ? node.nodeId : []));
   const isPair = nodes.length === 2 && /^[ \t]*two_node:\s*1/m.test(text);
-  const [expected, total] = [sumVotes(nodes), sumVotes(members)];
+  const expected = sumVotes(nodes);
+  const total = sumVotes(members);
   const needed = isPair ? 1 : majorityOf(expected);
   // Otherwise Corosync may count other votes than the file has. A node without quorum may reach more nodes than ha-manager tells.
   const isDerived =

@@ -74,7 +74,7 @@ export function groupByCluster(hosts: readonly ReadHost[]): ReadHost[][] {
   return groups;
 }
 
-export const isCalled = ({ addresses, name }: ConfNode, word: string): boolean =>
+const isCalled = ({ addresses, name }: ConfNode, word: string): boolean =>
   [name ?? '', ...addresses.map(({ address }) => address)].some(
     (own) => own === word || (familyOf(word) === null && shortName(own) === shortName(word)),
   );
