@@ -155,7 +155,8 @@ class Session {
 const listPlaces = (runs: readonly Run[], floating: readonly string[] = []): string[] =>
   runs.flatMap(({ endMs, id, node }) => (endMs !== null ? [] : floating.includes(id) ? id : `${id} on ${node}`)).sort();
 
-export function describeShutdown(name: string, open: () => Promise<Rig>): void {
+/** `rounds`: the pattern for a run without `SHUTDOWN_ROUNDS`. */
+export function describeShutdown(name: string, open: () => Promise<Rig>, rounds = ''): void {
   describe(`the shutdown and start of a whole cluster: ${name}`, { skip: whyNoHosts() }, () => {
     let rig: Rig;
     let on: Session;
@@ -205,7 +206,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>): void {
 
     let beganMs = 0;
     const round = (title: string, work: () => Promise<void>): void => {
-      if (!new RegExp(process.env['SHUTDOWN_ROUNDS'] ?? '').test(title)) return;
+      if (!new RegExp(process.env['SHUTDOWN_ROUNDS'] ?? rounds).test(title)) return;
       test(title, async () => {
         assert.ok(!hasFailed, 'an earlier round has failed');
         [hasFailed, beganMs] = [true, Date.now()];

@@ -113,6 +113,7 @@ export const agentDriver: ClusterDriver = {
   emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },
   agentUpgrade: { upgradeAgents },
+  shutdown: { kind: 'agent' },
   rolling: { ledBy: 'nodes' },
 
   firewall: { program: 'agent', firewall: firewallOf, applyFirewall, confirmFirewall, rollBackFirewall, reaches },

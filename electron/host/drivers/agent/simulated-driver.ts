@@ -12,6 +12,7 @@ const {
   guestConsoles: _guestConsoles,
   haControl: _haControl,
   haSetup: _haSetup,
+  shutdown: _shutdown,
   ...simulated
 } = agentDriver;
 
