@@ -1,10 +1,9 @@
 /** Makes the storage of the cluster usable on this node. */
-import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../core/result.ts';
 import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { isMounted, isWithin, mounts } from './mounts.ts';
 import { canMountNfs } from '../needs/programs.ts';
-import { spaceOf } from './limited-script.ts';
+import { runLimited, spaceOf } from './limited-script.ts';
 import { ensureFolder, exists, realPath } from './storage-files.ts';
 
 /** Give up after this time, so that a dead server does not delay a guest for minutes. */
@@ -68,10 +67,14 @@ async function mountNfs({ id, nfs }: Storage, path: string): Promise<void> {
   if (!canMountNfs())
     throw new Error(`the storage ${id} needs the package nfs-common: run "apt-get install nfs-common"`);
   await ensureFolder(path);
-  const options = nfs.options === null ? [] : ['-o', nfs.options];
+  // mount.nfs goes on trying when only mount(8) is killed, and in the background with the option bg. Each attempt would leave one behind.
+  const options = nfs.options?.split(',').filter((option) => option !== 'bg') ?? [];
+  const args = ['-t', 'nfs', ...(options.length === 0 ? [] : ['-o', options.join(',')]), nfsSource(nfs), path];
   try {
-    await runProgram('mount', ['-t', 'nfs', ...options, nfsSource(nfs), path], { timeoutMs: MOUNT_MS });
+    await runLimited('its server', 'exec mount "$@"', args, MOUNT_MS);
   } catch (error) {
+    // The guest service and a start by HA are separate processes, and both may mount it at a boot.
+    if (isMounted(path)) return;
     throw new Error(`the storage ${id} cannot be mounted: ${messageOf(error)}`, { cause: error });
   }
 }
