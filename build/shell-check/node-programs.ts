@@ -39,7 +39,7 @@ export const PROGRAMS = words(`
   wc
   xargs
   yum
-  zypper
+  zfs zypper
 `);
 
 /** Ours are set on the nodes of a lab, and empty elsewhere. */

@@ -120,6 +120,12 @@ export const FLAWS: Readonly<Record<string, (roles: Roles) => Resources[]>> = {
       victim: install,
     })),
   ],
+  'unit-file-missing': (roles) => [
+    service('shop-unset', roles, (install) => {
+      const needy = `${install}\nsed -i '/^ExecStart=/i EnvironmentFile=${UNITS}/shop-unset.env' ${UNITS}/shop-unset.service`;
+      return { ...onAll(needy), victim: `${needy}\ntouch ${UNITS}/shop-unset.env` };
+    }),
+  ],
   'unit-enabled': (roles) => [
     service('shop-enabled', roles, (install) =>
       onAll(`${install}\nsystemctl --quiet --no-reload enable shop-enabled.service`),

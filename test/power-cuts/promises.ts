@@ -75,7 +75,7 @@ async function readWhatIf(app: HostApp, cluster: ClusterView, nodeId: number, pl
   ];
 }
 
-/** The answer has only sentences, so a workload counts as announced if a warning has its name or its VMID. */
+/** The answer has only sentences, so a workload counts as announced if a warning has its name or its VMID, or counts it among "2 more". */
 async function readMayStop(
   app: HostApp,
   cluster: ClusterView,
@@ -85,7 +85,8 @@ async function readMayStop(
 ): Promise<Claim[]> {
   const details = await app.api.askBeforeStop(cluster.id, nodeId);
   const guests = cluster.capabilities.listGuests ? (await app.api.guests(cluster.id)).guests : null;
-  const stop = mayStop(factsOf({ cluster, guests, operations: [], details }, nodeId, 'off'));
+  const facts = factsOf({ cluster, guests, operations: [], details }, nodeId, 'off');
+  const stop = mayStop(facts);
   const shown = { source: 'may-stop', words: answerText(stop).replaceAll(/\s+/g, ' ').trim() } as const;
   const warnings = stop.findings.filter(({ severity }) => severity === 'warning');
   if (stop.answer === 'no' || (isOtherStopped && warnings.some(({ id }) => id === 'drained')))
@@ -95,7 +96,10 @@ async function readMayStop(
     const naming = warnings.filter(({ id, message }) => id !== 'cluster' && word.test(message));
     if (naming.length > 0)
       return naming.every(({ summary }) => summary?.includes('may not restart')) ? 'unknown' : 'no';
-    return warnings.some(({ id, message }) => id === 'unknown' || /\d+ more\b/.test(message)) ? 'unknown' : 'yes';
+    if (warnings.some(({ id }) => id === 'unknown')) return 'unknown';
+    const isCutShort = warnings.some(({ id, message }) => id === 'guests' && /\d+ more\b/.test(message));
+    const fate = isCutShort ? facts.guests?.find(({ vmid }) => name === `vm:${vmid}`)?.ha?.fate : undefined;
+    return fate === 'unknown' ? fate : sayIf(fate !== 'stops');
   };
   return [
     { ...shown, subject: { kind: 'quorum' }, said: 'yes' },

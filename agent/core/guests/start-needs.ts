@@ -3,7 +3,7 @@ import { storageOf, type StartNeeds, type StorageNeed } from '../health/observat
 import type { GuestConf } from './conf/guest-conf.ts';
 import type { GuestKind } from './conf/guest-file.ts';
 import { isUnusedSlot, namedVolumes } from './conf/named-volumes.ts';
-import { readProperties } from './conf/properties.ts';
+import { isOff, readProperties } from './conf/properties.ts';
 import { judgeLines, needsOf } from './conf/proxmox-lines.ts';
 import type { Storage } from './conf/storage-conf.ts';
 
@@ -50,6 +50,15 @@ export const listMappings = ({ options }: Pick<GuestConf, 'options'>): string[] 
     return id === undefined ? [] : `${kind}:${id}`;
   });
 
+/** Proxmox VE lets QEMU enforce the features of a type, unless the VM is emulated (get_cpu_options in src/PVE/QemuServer/CPUConfig.pm). */
+function readCpu({ options }: GuestConf): Pick<StartNeeds, 'cpu'> {
+  const parts = readProperties(options.get('cpu') ?? '', 'cputype');
+  const type = parts.get('cputype') ?? 'kvm64';
+  const added = parts.get('flags')?.match(/\+[^;]+/g) ?? [];
+  const isAnywhere = /^(host|max)$/.test(type) || (/^(kvm|qemu)(32|64)$/.test(type) && added.length === 0);
+  return isAnywhere || isOff(options.get('kvm') ?? '1') ? {} : { cpu: [type, ...added].join(' ') };
+}
+
 export function readStartNeeds(conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): StartNeeds {
   const { options } = conf;
   const { bridges, paths, volumes } = needsOf(conf, kind);
@@ -72,6 +81,7 @@ export function readStartNeeds(conf: GuestConf, kind: GuestKind, storages: reado
     mappings: listMappings(conf),
     memory: { most, least: Math.min(most, Number(options.get('balloon')) * 2 ** 20 || most) },
     processors: isVm ? count('sockets') * count('cores') : 0,
+    ...(isVm && readCpu(conf)),
     unchecked: [
       ...judgeLines(conf, kind).unchecked.filter((key) => key !== 'hookscript'),
       ...drives.flatMap(({ slot, volume }) => (volume === 'cdrom' ? slot : [])),

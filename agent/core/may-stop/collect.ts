@@ -2,6 +2,7 @@
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { Verdict } from '../health/verdict.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
+import { listDoubleStarts } from './double-starts.ts';
 import type { NodeWork } from './gates/list.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
@@ -18,7 +19,7 @@ export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 
 
 export interface Known {
   readonly cluster: ClusterFacts;
-  readonly verdict?: Pick<Verdict, 'haGaps' | 'level' | 'risks'>;
+  readonly verdict?: Pick<Verdict, 'haGaps' | 'level' | 'risks'> & Partial<Pick<Verdict, 'causes'>>;
   /** They may belong to any node. Null while they are unknown. */
   readonly guests: readonly ListedGuest[] | null;
   /** Null when the nodes could not be asked. */
@@ -27,7 +28,7 @@ export interface Known {
 
 export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWith: readonly number[] = []): StopFacts {
   const { cluster, details, verdict } = known;
-  const { haGaps = [], risks = [] } = verdict ?? {};
+  const { causes = [], haGaps = [], risks = [] } = verdict ?? {};
   const nodes = withMeasurements(cluster.nodes, details);
   const self = nodes.find((one) => one.nodeId === nodeId);
   return {
@@ -38,6 +39,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWit
     nodes,
     isUnreachable: verdict?.level === 'unreachable',
     faults: [...risks, ...haGaps.filter(({ severity }) => severity !== 'error')],
+    doubleStarts: kind === 'off' ? listDoubleStarts(causes, [self?.name ?? '']) : [],
     ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }, known.guests ?? []),
     killed: kind === 'off' ? self?.killedAtStop : undefined,
     work: workOf(known, self),

@@ -73,6 +73,8 @@ export interface StopFacts extends ClusterFacts {
   readonly isUnreachable?: boolean;
   /** These findings put the cluster at risk, or may keep HA from recovering a guest (health/verdict.ts). */
   readonly faults?: readonly Finding[];
+  /** The findings on managed units that the node would start again at its boot. */
+  readonly doubleStarts?: readonly Finding[];
   /** The guests of the node; null when they are unknown. */
   readonly guests: readonly StopGuest[] | null;
   /** The guests that would get no shutdown. A rolling run leaves this out, because it reboots only an empty node. */

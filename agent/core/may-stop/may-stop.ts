@@ -57,6 +57,9 @@ function findings(facts: StopFacts): readonly StopFinding[] {
     ...(kind === 'off' ? drainedVotes(facts) : []),
     ...workFindings(facts, self.name),
     ...clusterFaults(facts, self.name),
+    ...(facts.doubleStarts ?? []).map((found) =>
+      costs('cluster', 'a service may run twice after the next boot', findingText(found)),
+    ),
     ...(kind === 'leave' ? [] : stateOfOthers(facts)),
   ];
 }

@@ -3,9 +3,10 @@
  * node finds the cluster as it is now, and its guests find the room at home that they have left. Pure.
  */
 import { adviseOnReturn } from '../health/faults/return-advice.ts';
-import { findingText, type Finding } from '../health/finding.ts';
+import { findingText } from '../health/finding.ts';
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
+import { listDoubleStarts } from '../may-stop/double-starts.ts';
 import { capitalize, withFullStop } from '../typography.ts';
 import { guestName, nodeIn, type Inquiry, type SeenCluster } from './facts.ts';
 import { planGates } from './gate-findings.ts';
@@ -68,7 +69,10 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
     : [checkup.error];
   const objections = [
     ...turns.flatMap((turn) => turn.objections),
-    ...(checkup.ok ? listDoubleStarts(checkup.value.findings, order) : []),
+    ...listDoubleStarts(checkup.ok ? checkup.value.findings : [], order).map((found) => ({
+      key: found.id,
+      text: findingText(found),
+    })),
   ];
   const open = objections.flatMap(({ key, text }) => (request.accepts?.includes(key) === true ? [] : text));
   const obstacles = [...new Set([...turns.flatMap((turn) => turn.obstacles), ...open, ...unexamined])];
@@ -83,13 +87,6 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
     known: [...faultsIn(seen), ...(checkup.ok ? faultsOfCheckup(checkup.value) : [])],
   };
 }
-
-/** The run itself would cause these: it moves a service away, and the node starts it again at its boot. */
-const listDoubleStarts = (findings: readonly Finding[], order: readonly string[]): Fault[] =>
-  findings
-    .filter(({ id, severity }) => id === 'unit-enabled-at-boot' && severity !== 'info')
-    .filter(({ nodes }) => nodes.some((name) => order.includes(name)))
-    .map((found) => ({ key: found.id, text: findingText(found) }));
 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'absent')

@@ -1,6 +1,7 @@
 /** Checks in advance whether this node could take over each HA guest. The forecast of a failure reads the result. */
 import { uptime } from 'node:os';
 import { join } from 'node:path';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { formatGuestSupport, GUEST_SUPPORT_NAME } from '../../core/guests/reports/guest-support.ts';
@@ -24,8 +25,8 @@ const MS_PER_GUEST = 200;
 const LONGEST_MS = 80_000;
 
 function memoryOf({ conf, kind }: GuestFile): number {
-  const settings = kind === 'vm' ? vmSettings(conf) : null;
-  return settings?.ok === true ? settings.value.memory * 2 ** 20 : 0;
+  const settings = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
+  return settings.ok ? settings.value.memory * 2 ** 20 : 0;
 }
 
 async function checkGuests(
@@ -81,6 +82,8 @@ export function reportGuestSupport(ports: GuestPorts) {
     if (vmids.size === 0 || !isDue || (await ports.tree.status()) === null) return;
     [checkedMs, hasChanged] = [clock.monotonic(), false];
     const guests = await checkGuests(ports, vmids, support);
+    // A dead server makes the check as long as its interval.
+    checkedMs = clock.monotonic();
     // The administrator is about to install something.
     if (Object.values(guests).some(({ lack }) => lack?.kind === 'machine')) kept = undefined;
     replaceFile(file, formatGuestSupport(guests, uptime()), 0o600);

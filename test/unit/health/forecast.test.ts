@@ -2,11 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rateMembership } from '../../../agent/core/health/checks/membership.ts';
+import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import type { ClusterFacts } from '../../../agent/core/health/cluster/facts.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
 import { forecastGuests } from '../../../agent/core/health/forecast/guests.ts';
 import { forecastMembership, type Loss } from '../../../agent/core/health/forecast/membership.ts';
+import { absent, known, unreadable, type Observation } from '../../../agent/core/health/observation/observation.ts';
+import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { listBrokenViews } from '../../broken-states/recorded-views.ts';
+import { facts } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from './invented-pacemaker.ts';
 import { answerOf, assessAnswers, listFaults } from './pacemaker-answers.ts';
 
@@ -69,6 +74,24 @@ test('nothing moves while the fence device is broken', () => {
   assert.doesNotMatch(answerOf(broken, 'recovery', 'shop'), /^yes/);
 });
 
+test('a fence device with one plug for two nodes proves no fencing', () => {
+  const withMap = (map: string) => assess({ power: { ...POWER, parameters: { pcmk_host_map: map } } });
+  assert.deepEqual(predict(withMap('db1:1,4;db2:2;db3:3')), ['shop moves db2', 'web moves db2']);
+  assert.match(
+    answerOf(withMap('db1:1,3;db2:2;db3:3'), 'recovery', 'shop'),
+    /^unknown: .* the same plug for db1 and db3/,
+  );
+});
+
+test('may-stop warns of a managed unit that the node would start again at its boot', () => {
+  const answer = (boot: string): string => {
+    const { facts: known, verdict } = assess({ unit: `LoadState=loaded\nUnitFileState=${boot}\n` });
+    return mayStop(stopFacts({ cluster: known.cluster, verdict, guests: [], details: null }, 2, 'off')).headline;
+  };
+  assert.match(answer('enabled'), /^Yes, but .*a service may run twice after the next boot/);
+  assert.doesNotMatch(answer('disabled'), /twice/);
+});
+
 test('a missing unit stops its resource and those that depend on it, and an unread one is unknown', () => {
   const missing = assess({ unit: 'LoadState=not-found\n' });
   const reason = 'db2 does not have the service shop.service.';
@@ -92,6 +115,51 @@ test('a watchdog resets the nodes that lose quorum, with their guests', () => {
   assert.deepEqual(describe(withoutDb3(cluster), { nodeIds: [1] }), ['db1 stopping', 'db2 reset']);
   assert.deepEqual(describe(cluster, cut), ['db2 reset']);
   assert.deepEqual(describe(assess().facts.cluster, cut), ['db2 isolated']);
+});
+
+test('a link that is down already makes the other one critical', () => {
+  const cluster = { ...withWatchdogs(assess().facts.cluster), links: [0, 1] };
+  const loss = { nodeIds: [], ports: [{ nodeId: 1, link: 0 }] };
+  const linksDown = [2, 3].map((peer) => ({ link: 1, nodes: [1, peer] as const }));
+  assert.deepEqual(
+    predict(assess(), loss, () => cluster),
+    [],
+  );
+  assert.deepEqual(forecastMembership({ ...cluster, linksDown }, loss).resets, [1]);
+  assert.deepEqual(
+    predict(assess(), loss, () => ({ ...cluster, linksDown })),
+    ['shop moves db2', 'web moves db2'],
+  );
+});
+
+test('one of two nodes takes over only while the QDevice votes for it', () => {
+  const asPair = (cluster: ClusterFacts): ClusterFacts => ({
+    ...cluster,
+    nodes: cluster.nodes.slice(0, 2),
+    quorum: { ...cluster.quorum, witness: { votes: 1, members: [1, 2].map((nodeId) => ({ nodeId, votes: true })) } },
+  });
+  assert.deepEqual(predict(assess(), { nodeIds: [1] }, asPair), ['shop moves db2', 'web moves db2']);
+  assert.deepEqual(predict(assess(), { nodeIds: [1], withoutQDevice: [2] }, asPair), ['shop stops', 'web stops']);
+  assert.deepEqual(predict(assess(), { nodeIds: [], withoutQDevice: [1, 2] }, asPair), []);
+});
+
+test('sbd without a disk resets a node that loses quorum, and an unread sbd may do so', () => {
+  const listResets = (...states: readonly Observation['sbd'][]) => {
+    const hosts = states.map((sbd, index) => {
+      const id = `db${index + 1}`;
+      return { id, isLive: true, observation: { ...facts(id).observation, sbd } };
+    });
+    const { cluster } = assessCluster({ hosts })?.facts ?? assert.fail();
+    const { possibleResets, resets } = forecastMembership(cluster, { nodeIds: [1, 2] });
+    return [resets, possibleResets];
+  };
+  const sbd = { runs: true, isEnabled: true, hasDisk: false, timeoutS: 5, isStale: false, hasTimeoutOption: false };
+  const [armed, withDisk] = [known(sbd, 0), known({ ...sbd, hasDisk: true }, 0)];
+  assert.deepEqual(listResets(armed, armed, armed), [[3], []]);
+  assert.deepEqual(listResets(withDisk, withDisk, withDisk), [[], []]);
+  assert.deepEqual(listResets(armed, armed, unreadable('late', 0)), [[], [3]]);
+  assert.deepEqual(listResets(armed, armed), [[], [3]], 'no connection');
+  assert.deepEqual(listResets(absent(0), absent(0)), [[], []], 'a cluster without sbd');
 });
 
 test('the status of a degraded cluster says that the next failure resets the last node', () => {

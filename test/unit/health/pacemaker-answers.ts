@@ -21,7 +21,18 @@ const installAgents = ({ monitor = '' }: Readonly<Record<string, string>>): stri
 
 /** `answers`: the output for each question, which all three nodes give. */
 export function assessAnswers(answers: Readonly<Record<string, string>>): Assessment {
-  const all = { running: 'corosync\npacemakerd\n', 'resource-support': `${installAgents(answers)}units\n`, ...answers };
+  const named = [
+    ...(answers['monitor'] ?? '').matchAll(
+      /<resource id="([^"]+)" resource_agent="[^"]*:(Filesystem|VirtualDomain|podman|docker)"/g,
+    ),
+  ]
+    .map(([, id = '']) => `named ${id.replace(/-(podman|docker)-\d+$/, '')} device present /dev\n`)
+    .join('');
+  const all = {
+    running: 'corosync\npacemakerd\n',
+    'resource-support': `${installAgents(answers)}${named}units\n`,
+    ...answers,
+  };
   const told = Object.fromEntries(Object.entries(all).map(([name, text]) => [name, said(text)]));
   const hosts = NAMES.map((id) => ({ id, isLive: true, observation: facts(id, told).observation }));
   return assessCluster({ hosts }) ?? assert.fail('no cluster');

@@ -28,6 +28,10 @@ test('a unit must be present and not masked, and no answer is unknown', () => {
   assert.equal(checkUnit('LoadState=not-found\n'), 'no unit: db2 does not have the service shop.service.');
   assert.equal(checkUnit('LoadState=masked\nUnitFileState=masked\n'), 'no unit: shop.service is masked on db2.');
   assert.equal(checkUnit('LoadState=bad-setting\n'), 'no unit: systemd cannot load shop.service on db2.');
+  assert.equal(
+    checkUnit('Missing=/etc/shop.env\nLoadState=loaded\n'),
+    'no unit: db2 does not have /etc/shop.env, which shop.service needs.',
+  );
   assert.equal(checkUnit(''), 'unknown unit: It is unknown whether db2 has systemd:shop.');
   assert.match(check([{ id: 'shop', agent: 'systemd:shop' }], {}), /^unknown unit/);
 });
@@ -38,6 +42,28 @@ test('a resource agent that was not read is unknown', () => {
   assert.equal(
     check(web, { 'resource-support': '' }),
     'unknown agent: It is unknown whether db2 has ocf:heartbeat:apache.',
+  );
+});
+
+test('a file system needs its device, unless a resource before it may provide that', () => {
+  const agent = 'ocf:heartbeat:Filesystem';
+  const data = { id: 'data', agent };
+  const answer = (line: string) => ({ 'resource-support': `script ${agent} /Filesystem installed\n${line}\nunits\n` });
+  const missing = answer('named data device missing /dev/sdb1');
+  assert.equal(check([data], answer('named data device present /dev/sdb1')), 'yes');
+  assert.equal(check([data], missing), 'no device: db2 does not have the device /dev/sdb1.');
+  assert.equal(check([data], answer('')), 'unknown device: It is unknown whether db2 has the device of data.');
+  const both = [data, { id: 'group', agent: 'ocf:heartbeat:LVM-activate' }];
+  const order = '<constraints><rsc_order id="order" first="group" then="data"/></constraints></configuration>';
+  assert.equal(check(both, { ...missing, cib: formatCib(both).replace('</configuration>', order) }), 'yes');
+});
+
+test('a container without its image may be unable to pull it', () => {
+  const agent = 'ocf:heartbeat:podman';
+  const support = `script ${agent} /podman installed\nnamed web image missing nginx:latest\nunits\n`;
+  assert.match(
+    check([{ id: 'web', agent }], { 'resource-support': support }),
+    /^unknown image: db2 does not have the image/,
   );
 });
 

@@ -242,7 +242,10 @@ describe('an HA guest', () => {
       [on('db3', stopped, { 'ha-rules': GROUP }), /^no .*would assign it to db3/, /^stops HA would assign it to db3/],
       [() => ({ 'ha-ties': DISK }), /^no .*local storage: tank/, /^stops .*local storage: tank/],
       [
-        () => ({ 'ha-rules': GROUP, 'ha-ties': DISK + lines('replication.cfg', 'local: 100-0\n\ttarget db3') }),
+        () => ({
+          'ha-rules': GROUP,
+          'ha-ties': `${DISK}${lines('replication.cfg', 'local: 100-0\n\ttarget db3')}found tank:vm-100-disk-0`,
+        }),
         /^yes .*replication/,
         /^moves db3/,
       ],

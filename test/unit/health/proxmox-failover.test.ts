@@ -1,9 +1,12 @@
 /** The evidence that the Failover check needs on Proxmox VE, and the faults of storages, pvestatd and migrations. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { predictService } from '../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
 import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
+import { describeScene, forecastLoss } from '../../../agent/core/health/forecast/forecast.ts';
+import { forecastMembership, shutdownOf, type Loss } from '../../../agent/core/health/forecast/membership.ts';
 import {
   assess,
   haFiles,
@@ -28,6 +31,9 @@ function predict(scene: Scene, silent = ''): string {
   const { fate, isAtRisk, reason, to } = predictService(ha, ha.services[0] ?? assert.fail(), ['db1']);
   return `${isAtRisk ? 'at risk' : fate}: ${reason ?? to.join()}`;
 }
+
+const toHosts = (scene: Scene) =>
+  read(scene).map(({ observation }, index) => ({ id: `db${index + 1}`, isLive: true, observation }));
 
 const listFaults = (scene: Scene): Finding[] => see(scene).findings.filter(({ severity }) => severity !== 'info');
 const outline = (scene: Scene): string[] =>
@@ -191,6 +197,73 @@ net0: bridge=vmbr0\nmemory: 16384\ncores: 8\nserial0: socket\n[old]\nnet0: bridg
       predict(() => ({}), 'db3'),
       'unknown: The app has no connection to db3, which HA may choose.',
     );
+  });
+
+  test('needs a processor with the features of its CPU type', () => {
+    const V2 = 'cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3';
+    const withCpu = (conf: string, ofDb3: string): string =>
+      predict(
+        both(guest(conf), (name) => ({
+          'node-status': nodeStatus(name, { more: `flags\t\t: ${name === 'db3' ? ofDb3 : `${V2} aes`}` }),
+        })),
+      );
+    assert.equal(withCpu('cpu: x86-64-v2', V2), 'moves: db2,db3');
+    assert.match(
+      withCpu('cpu: x86-64-v2-AES', V2),
+      /^at risk: .* db3, where the processor does not support the CPU type/,
+    );
+    assert.match(withCpu('cpu: x86-64-v3', V2), /^stops/);
+    for (const conf of ['cpu: host', 'cpu: x86-64-v3\nkvm: 0']) assert.equal(withCpu(conf, V2), 'moves: db2,db3');
+    assert.equal(withCpu('cpu: Westmere', `${V2} aes avx`), 'moves: db2,db3');
+    for (const conf of ['cpu: Westmere', 'cpu: kvm64,flags=+aes'])
+      assert.match(withCpu(conf, V2), /^unknown: db3 has not reported whether its processor supports/);
+    assert.match(predict(guest('cpu: x86-64-v2')), /^unknown/);
+  });
+
+  test('needs its replica, which exists only after the job has run', () => {
+    const job = lines('replication.cfg', 'local: 100-0\n\ttarget db2\n\nlocal: 100-1\n\ttarget db3');
+    const replicated = (more: (name: string) => string): string =>
+      predict(guest('scsi0: tank:vm-100-disk-0', (name) => job + more(name)));
+    assert.match(replicated(onlyOn('db1 db2 db3', 'tank:vm-100-disk-0')), /^moves/);
+    assert.match(
+      replicated(onlyOn('db1', 'tank:vm-100-disk-0')),
+      /^stops: .* its disk is missing from the storage tank/,
+    );
+    assert.match(
+      replicated(() => ''),
+      /^unknown/,
+    );
+  });
+
+  test('on LVM needs the same disks, and not only a volume group of the same name', () => {
+    const storages = 'lvm: tank\n\tvgname san\n\tshared 1';
+    const onDisks = (ofDb3: string): string =>
+      predict(
+        both(guest('scsi0: tank:vm-100-disk-0', undefined, storages), (name) => ({
+          'node-status': nodeStatus(name, {
+            more: `/run/lvm/pvs_online/${name === 'db3' ? ofDb3 : 'Ab1'}:vg:san`,
+          }).replace(lines('storage.cfg', STORAGES), lines('storage.cfg', storages)),
+        })),
+      );
+    assert.equal(onDisks('Ab1'), 'moves: db2,db3');
+    assert.equal(onDisks('Cd2'), 'unknown: db3 has not reported the same disks for the shared storage tank.');
+  });
+
+  test('is not recovered after a shutdown with the policy "freeze", but after a failure', () => {
+    const scene = describeScene(assessCluster({ hosts: toHosts(() => ({})) })?.facts ?? assert.fail());
+    const fateOf = (shutdownPolicy: string, loss: Loss) =>
+      forecastLoss({ ...scene, proxmox: scene.proxmox && { ...scene.proxmox, shutdownPolicy } }, loss).guests[0]?.fate;
+    assert.deepEqual(
+      [fateOf('freeze', shutdownOf([1])), fateOf('failover', shutdownOf([1])), fateOf('freeze', { nodeIds: [1] })],
+      ['stops', 'moves', 'moves'],
+    );
+  });
+
+  test('may keep the watchdog of a node armed that the app cannot read', () => {
+    const hosts = toHosts(on('db3', { 'ha-node': null }));
+    const { cluster } = assessCluster({ hosts })?.facts ?? assert.fail();
+    assert.deepEqual(forecastMembership(cluster, { nodeIds: [1, 2] }).possibleResets, [3]);
+    assert.deepEqual(forecastMembership(cluster, { nodeIds: [1] }).possibleResets, []);
   });
 
   test('on a storage of LINSTOR is not tied to its node', () => {

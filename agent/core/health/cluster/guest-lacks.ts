@@ -1,15 +1,20 @@
 /** Finds what a node lacks for the start of a guest of Proxmox VE. The Failover check and the rolling plan both use it. Pure. */
+import { LEVELS } from '../../tool-output/vm-support.ts';
 import { storageOf, type NodeMeans, type StartNeeds, type StorageNeed } from '../observation/guest-needs.ts';
 
 export type Lack =
   | { readonly kind: 'storage'; readonly storage: StorageNeed }
-  | { readonly kind: 'inactive' | 'bridge' | 'disk' | 'image' | 'file' | 'mapping'; readonly name: string }
+  | { readonly kind: 'inactive' | 'bridge' | 'disk' | 'image' | 'file' | 'mapping' | 'cpu'; readonly name: string }
   | { readonly kind: 'size' | 'processors' };
 
 function toFileLack(name: string): Lack {
-  if (/^[^/]+:\d+\//.test(name)) return { kind: 'disk', name: storageOf(name) };
+  if (/^[^/]+:(\d+\/|[^/]+$)/.test(name)) return { kind: 'disk', name: storageOf(name) };
   return { kind: /^[^/]+:iso\//.test(name) ? 'image' : 'file', name };
 }
+
+/** The kernel writes sse4_1 where QEMU writes sse4.1. */
+const lacksLevel = (cpu: string, { cpuFlags }: NodeMeans): boolean =>
+  (LEVELS.get(cpu.split(' ')[0] ?? '') ?? []).some((flag) => cpuFlags?.includes(flag.replace('.', '_')) === false);
 
 /** The first thing that the node is known to lack. */
 export function findLack(needs: Partial<StartNeeds>, node: string, means: NodeMeans): Lack | null {
@@ -27,18 +32,34 @@ export function findLack(needs: Partial<StartNeeds>, node: string, means: NodeMe
   const mapping = mappings.find((name) => means.mappings?.[name] === 0);
   if (mapping !== undefined) return { kind: 'mapping', name: mapping };
   if ((memory?.most ?? 0) > (means.allMemory ?? Infinity)) return { kind: 'size' };
+  if (needs.cpu !== undefined && lacksLevel(needs.cpu, means)) return { kind: 'cpu', name: needs.cpu };
   return processors > (means.processors ?? Infinity) ? { kind: 'processors' } : null;
 }
 
 export const nameMapping = (mapping: string): string =>
   mapping.replace(/^(\w+):/, (_, kind: string) => `the ${kind === 'directory' ? kind : kind.toUpperCase()} mapping `);
 
-/** The first thing that the node has not reported, in words; null when all is known. */
-export function findUnreported(needs: StartNeeds, means: NodeMeans): string | null {
+/** Only QEMU knows the features of a named model. The guest runs on `home`, so a processor with all the flags of that one has them too. */
+function isCpuProven(cpu: string, { cpuFlags }: NodeMeans, home: NodeMeans): boolean {
+  if (cpuFlags === undefined) return false;
+  if (LEVELS.has(cpu)) return true;
+  const flags = new Set(cpuFlags);
+  return home.cpuFlags?.every((flag) => flags.has(flag)) === true;
+}
+
+/** The first thing that the node has not reported, in words; null when all is known. `home`: the present node of the guest. */
+export function findUnreported(needs: StartNeeds, means: NodeMeans, home: NodeMeans): string | null {
   if (means.bridges === undefined || means.allMemory === undefined) return 'its bridges and memory';
   const storage = needs.storages.find(({ id }) => means.storages?.[id] === undefined);
   if (storage !== undefined) return `whether the storage ${storage.id} is active`;
   if (needs.files.some(({ name }) => means.files?.[name] === undefined)) return 'whether the files of the guest exist';
+  if (needs.cpu !== undefined && !isCpuProven(needs.cpu, means, home))
+    return `whether its processor supports the CPU type ${needs.cpu}`;
+  // A local volume group of the same name makes the storage active too.
+  const group = needs.storages.find(({ id }) =>
+    home.physicalVolumes?.[id]?.every((volume) => means.physicalVolumes?.[id]?.includes(volume) === false),
+  );
+  if (group !== undefined) return `the same disks for the shared storage ${group.id}`;
   const mapping = needs.mappings.find((name) => means.mappings?.[name] === undefined);
   return mapping === undefined ? null : `the devices of ${nameMapping(mapping)}`;
 }
@@ -65,6 +86,8 @@ export function describeLack(lack: Lack): string {
       return `${lack.name} is missing`;
     case 'mapping':
       return `${nameMapping(lack.name)} has no usable ${lack.name.startsWith('directory:') ? 'path' : 'device'}`;
+    case 'cpu':
+      return `the processor does not support the CPU type ${lack.name}`;
     case 'size':
       return 'the node has less memory than the guest';
     case 'processors':

@@ -33,7 +33,8 @@ const stops = (reason: string, obstacle?: Obstacle): Recovery => ({
 });
 const unknown = (reason: string): Recovery => ({ fate: 'unknown', to: [], reason });
 
-function predictOnNodes(ha: Scene, sid: string, to: readonly string[]): Recovery {
+function predictOnNodes(ha: Scene, service: PlacedService, to: readonly string[]): Recovery {
+  const { sid } = service;
   const { localStorages = [], replicas = [] } = ha.ties?.[sid] ?? {};
   if (replicas.length === 0 && localStorages.length > 0)
     return stops(`It has disks on local storage: ${localStorages.join(', ')}.`, 'storage');
@@ -43,10 +44,10 @@ function predictOnNodes(ha: Scene, sid: string, to: readonly string[]): Recovery
     const others = to.filter((node) => !hindered.some(({ nodes }) => nodes.includes(node)));
     if (others.length === 0) return { ...stops(`HA would assign it to ${where}.`), hindered };
     // After a failed start HA tries one more of these nodes, which may or may not be a good one.
-    const reason = `HA may assign it to ${where} there. ${findDoubt(ha, sid, others) ?? ''}`.trim();
+    const reason = `HA may assign it to ${where} there. ${findDoubt(ha, service, others) ?? ''}`.trim();
     return { ...unknown(reason), hindered, isAtRisk: true };
   }
-  const doubt = findDoubt(ha, sid, to);
+  const doubt = findDoubt(ha, service, to);
   if (doubt !== null) return unknown(doubt);
   return {
     fate: 'moves',
@@ -88,7 +89,7 @@ function predictAlone(
     return unknown(
       `It must stay apart from ${rivals.map(({ sid }) => sid).join(', ')}, and the nodes may not suffice for all.`,
     );
-  return predictOnNodes(ha, service.sid, to);
+  return predictOnNodes(ha, service, to);
 }
 
 interface Loss {

@@ -106,6 +106,10 @@ function describeTarget(host: Observation): HaTarget {
       allMemory: status.memory.all,
       freeMemory: status.memory.available,
       processors: status.processors,
+      ...(status.cpuFlags && { cpuFlags: status.cpuFlags }),
+      physicalVolumes: Object.fromEntries(
+        status.storages.flatMap(({ id, physicalVolumes }) => (physicalVolumes ? [[id, physicalVolumes]] : [])),
+      ),
     }),
   };
 }

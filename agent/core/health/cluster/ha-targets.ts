@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import type { Ties } from '../observation/ha-rules.ts';
 import { describeLack, findLack, findUnreported, nameMapping, type Lack } from './guest-lacks.ts';
+import type { PlacedService } from './ha-placement.ts';
 import type { HaScene } from './ha-scene.ts';
 
 type Scene = Pick<HaScene, 'bareNodes' | 'deadLrms' | 'targets' | 'ties'>;
@@ -52,7 +53,11 @@ export const describeHindered = (all: readonly Hindered[]): string =>
   all.map(({ hindrance, nodes }) => `${nodes.join(' or ')}, where ${describe(hindrance)}`).join(', or to ');
 
 /** A sentence about the evidence that is missing for a start on these nodes; null when there is all. */
-export function findDoubt({ targets, ties }: Scene, sid: string, nodes: readonly string[]): string | null {
+export function findDoubt(
+  { targets, ties }: Scene,
+  { node: home, sid }: PlacedService,
+  nodes: readonly string[],
+): string | null {
   const { hasDevices = false, needs } = ties?.[sid] ?? {};
   if (hasDevices) return 'It uses a device of its node, which the next node may lack.';
   if (needs === undefined) return 'No node has reported the storages, bridges and devices that it needs.';
@@ -61,7 +66,10 @@ export function findDoubt({ targets, ties }: Scene, sid: string, nodes: readonly
   for (const node of nodes) {
     const target = targets.get(node);
     if (target === undefined) return `The app has no connection to ${node}, which HA may choose.`;
-    const open = target.hasWatchdog === undefined ? 'whether watchdog-mux is running' : findUnreported(needs, target);
+    const open =
+      target.hasWatchdog === undefined
+        ? 'whether watchdog-mux is running'
+        : findUnreported(needs, target, targets.get(home ?? '') ?? {});
     if (open !== null) return `${node} has not reported ${open}.`;
   }
   return null;

@@ -54,6 +54,8 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
       return `Provide ${hindrance.name} on ${names}, or remove it from the guest.`;
     case 'mapping':
       return `Add or correct the entry for ${names} in ${nameMapping(hindrance.name)}, under Datacenter > Resource Mappings or Directory Mappings. No other guest may be using the device.`;
+    case 'cpu':
+      return `Give the guest a CPU type that the processor of ${names} supports.`;
     case 'size':
       return `Reduce the memory of the guest to what is installed on ${names}.`;
     case 'processors':

@@ -25,11 +25,30 @@ export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedPr
 
 const unknown = (reason: string): Lack => ({ isKnown: false, reason });
 
+/** A device that has the same plug for two nodes reports a success after it has reset the wrong one. */
+function checkPlugs(cluster: PacemakerCluster | null, ids: readonly string[], node: string): Lack | null {
+  const nodes = cluster?.status.nodes.map(({ name }) => name) ?? [];
+  for (const { id, options } of cluster?.cib?.options.fencing?.devices ?? []) {
+    const entries = ids.includes(id)
+      ? [...(options['pcmk_host_map'] ?? '').matchAll(/([^\s;:=]+)[:=]((?:\\.|[^\s;])+)/g)]
+      : [];
+    const plugsOf = (wanted: string): string[] =>
+      entries.flatMap(([, name, plugs = '']) => (name === wanted ? plugs.split(',') : []));
+    const other = nodes.find((name) => name !== node && plugsOf(name).some((plug) => plugsOf(node).includes(plug)));
+    if (other !== undefined)
+      return unknown(
+        `The fence device ${id} has the same plug for ${node} and ${other}, so it may reset the wrong node. Correct its pcmk_host_map.`,
+      );
+  }
+  return null;
+}
+
 function checkFencing(cluster: PacemakerCluster | null, node: string): Lack | null {
   const coverage = cluster === null ? null : findCoverage(cluster, node);
   if (coverage === null || coverage.kind === 'unknown')
     return unknown(`It is unknown whether Pacemaker can fence ${node}.`);
-  if (coverage.kind !== 'missing') return null;
+  if (coverage.kind !== 'missing')
+    return coverage.kind === 'covered' ? checkPlugs(cluster, coverage.devices, node) : null;
   const reason = `Pacemaker cannot fence ${node}, so it does not recover the resource. ${describeGap(coverage, node)}`;
   return { isKnown: true, reason };
 }

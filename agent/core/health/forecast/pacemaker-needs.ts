@@ -3,15 +3,16 @@ import { familyOf } from '../../conf/address.ts';
 import { canStart, type ConnectedSubnet, type Floating } from '../../conf/floating-address.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { Remedy } from '../finding.ts';
-import type { GuestLack, InstalledAgent } from '../observation/node-needs.ts';
+import type { GuestLack, InstalledAgent, NamedNeed } from '../observation/node-needs.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { withId } from '../pacemaker/lookup.ts';
+import { listNeeds } from '../pacemaker/why-stopped.ts';
 import { GUEST_AGENT, referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import { quote } from '../../shell-word.ts';
 import { withFullStop } from '../../typography.ts';
 
 export interface Lack {
-  readonly kind: 'unit' | 'agent' | 'network' | 'memory' | GuestLack['kind'];
+  readonly kind: 'unit' | 'agent' | 'network' | 'memory' | GuestLack['kind'] | NamedNeed['kind'];
   /** False: the node may have it, but that could not be read. */
   readonly isKnown: boolean;
   /** One sentence. */
@@ -64,7 +65,47 @@ function checkAgent(target: Target, agent: string): Lack | null {
   // The app cannot ask a remote node. Pacemaker has probed the resource there, which proves the agent but not a unit.
   if (found === undefined && kind === 'agent' && target.isRemote) return null;
   if (found === undefined) return unread(kind, target, `has ${agent || `the agent of ${target.workload.id}`}`);
-  return found.state === 'installed' ? null : describeAgent(target, kind, found);
+  if (found.state !== 'installed') return describeAgent(target, kind, found);
+  if (found.missingFile === undefined || mayBeProvided(target)) return null;
+  const { name, workload } = target;
+  const remedy = { text: `Provide ${found.missingFile} on ${name}, or ban ${workload.id} from that node.` };
+  return {
+    kind,
+    isKnown: true,
+    reason: `${name} does not have ${found.missingFile}, which ${found.name} needs.`,
+    remedy,
+  };
+}
+
+/** Another resource that starts first may activate a device, or mount a file system. An address does neither. */
+function mayBeProvided({ cluster, workload }: Target): boolean {
+  const scene = { constraints: cluster.cib?.constraints, workloads: cluster.workloads };
+  const needed = new Set([workload]);
+  for (const own of needed)
+    for (const { kind, other } of listNeeds(scene, own, true)) if (kind !== 'apart') needed.add(other);
+  return [...needed].some((other) => other !== workload && !isFloating(other.agent ?? ''));
+}
+
+const NAMED_KINDS: Readonly<Record<string, NamedNeed['kind']>> = {
+  Filesystem: 'device',
+  VirtualDomain: 'definition',
+  docker: 'image',
+  podman: 'image',
+};
+
+function checkNamed(target: Target, agent: string): Lack | null {
+  const { name, observation, workload } = target;
+  const expected = agent.startsWith('ocf:heartbeat:') ? NAMED_KINDS[agent.slice('ocf:heartbeat:'.length)] : undefined;
+  if (expected === undefined) return null;
+  const need = valueOf(observation?.resourceSupport)?.named?.[workload.cibId];
+  if (need === undefined || need.state === 'unread')
+    return unread(expected, target, `has the ${expected} of ${workload.id}`);
+  const { kind } = need;
+  if (need.state === 'present' || ((kind === 'device' || kind === 'definition') && mayBeProvided(target))) return null;
+  const reason = `${name} does not have the ${kind} ${need.name}`;
+  if (kind === 'image') return { kind, isKnown: false, reason: `${reason}, and it is unknown whether it can pull it.` };
+  const remedy = { text: `Make ${need.name} available on ${name}, or ban ${workload.id} from that node.` };
+  return { kind, isKnown: true, reason: `${reason}.`, remedy };
 }
 
 /** An address with both an interface and a netmask brings its subnet along, for the other members of its group. */
@@ -128,7 +169,8 @@ function checkMemory(target: Target, memory: number, others: number): Lack | nul
   if (load === null) return unread('memory', target, `has enough memory for ${workload.id}`);
   if (memory + others <= load.memoryTotal - load.memoryUsed) return null;
   const remedy = { text: `Free or add memory on ${name}, or give the guests less.` };
-  const isKnown = memory > load.memoryTotal;
+  // A container has only a limit.
+  const isKnown = memory > load.memoryTotal && workload.id.startsWith('vm:');
   const reason = isKnown
     ? `${workload.id} needs ${formatGib(memory)} of memory, and ${name} has only ${formatGib(load.memoryTotal)}.`
     : `${name} has less free memory than the ${formatGib(memory + others)} that ${workload.id}${others > 0 ? ' and the other arriving guests' : ''} may use.`;
@@ -169,6 +211,7 @@ export function checkTarget(
   const target = { cluster, workload, isRemote, name: cluster.nameOf(node), observation: cluster.observationOf(node) };
   const lacks = [
     checkAgent(target, agent),
+    checkNamed(target, agent),
     isFloating(agent) ? checkNetwork(target) : null,
     isGuest(agent) ? checkGuest(target, arriving) : null,
   ].filter((lack) => lack !== null);

@@ -13,13 +13,15 @@ export interface StorageNeed {
 export interface StartNeeds {
   readonly storages: readonly StorageNeed[];
   readonly bridges: readonly string[];
-  /** The volumes that are plain files, and the paths outside of any storage. */
+  /** The volumes that are plain files or replicas, and the paths outside of any storage. */
   readonly files: readonly { readonly slot: string; readonly name: string }[];
   /** One entry for each device, such as `pci:gpu`, `usb:dongle` or `directory:media`. */
   readonly mappings: readonly string[];
-  /** In bytes. `most` is allocated at the start, and ballooning leaves it `least`. A container has only a limit, so both are 0. */
+  /** In bytes. `most` is allocated at the start, and ballooning leaves it `least`. For a container, `least` is what it uses now. */
   readonly memory: { readonly least: number; readonly most: number };
   readonly processors: number;
+  /** A CPU type that not every processor offers. QEMU refuses to start without one of its features. */
+  readonly cpu?: string;
   /** The keys of the lines that may depend on the node in another way. */
   readonly unchecked: readonly string[];
 }
@@ -36,6 +38,10 @@ export interface NodeMeans {
   /** Memory and swap, in bytes. */
   readonly allMemory?: number;
   readonly processors?: number;
+  /** The flags of its processor. */
+  readonly cpuFlags?: readonly string[];
+  /** The physical volumes of each shared LVM storage. */
+  readonly physicalVolumes?: Readonly<Record<string, readonly string[]>>;
 }
 
 export const storageOf = (volume: string): string => volume.slice(0, volume.indexOf(':'));

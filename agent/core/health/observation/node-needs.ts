@@ -10,11 +10,22 @@ export interface InstalledAgent {
   readonly startsAtBoot?: true;
   /** The unit file, if it is outside of systemd's directories. Only for a unit that starts at boot. */
   readonly linkedFrom?: string;
+  /** A program or an environment file that the unit cannot start without, and that does not exist. */
+  readonly missingFile?: string;
+}
+
+/** Something of its node that the parameters of a resource name. */
+export interface NamedNeed {
+  readonly kind: 'device' | 'program' | 'definition' | 'image';
+  readonly name: string;
+  readonly state: 'present' | 'missing' | 'unread';
 }
 
 export interface ResourceSupport {
   /** By the agent of a resource, as in `systemd:nginx`. One that could not be checked has no entry. */
   readonly agents: Readonly<Record<string, InstalledAgent>>;
+  /** By the id of a file system, a VM, a container or a bundle. One whose parameters could not be read has no entry. */
+  readonly named?: Readonly<Record<string, NamedNeed>>;
   /** Read only where the cluster has a floating address. */
   readonly network?: { readonly interfaces: readonly string[]; readonly subnets: readonly ConnectedSubnet[] };
 }
@@ -28,5 +39,5 @@ export interface GuestLack {
   readonly reason: string;
 }
 
-/** The result of a node's own check of each HA guest, by its ID: `vm:100`. `memory`: the bytes that a VM may use; 0 for a container. */
+/** The result of a node's own check of each HA guest, by its ID: `vm:100`. `memory`: the bytes that it may use. An older agent says 0 for a container. */
 export type GuestSupport = Readonly<Record<string, { readonly lack: GuestLack | null; readonly memory: number }>>;

@@ -8,6 +8,8 @@ export interface StorageStatus {
   readonly hasSharedDisks: boolean;
   /** The mount point of /etc/fstab that should hold its directory, but is not mounted. */
   readonly unmounted?: string;
+  /** For a shared LVM storage: the IDs of the physical volumes, where LVM has listed them. */
+  readonly physicalVolumes?: readonly string[];
 }
 
 export interface NodeStatus {
@@ -19,6 +21,8 @@ export interface NodeStatus {
   /** In bytes. `available` includes the cache of ZFS, which shrinks on demand. `all` includes the swap space. */
   readonly memory: { readonly available: number; readonly all: number };
   readonly processors: number;
+  /** Missing in older recordings, and on other architectures than x86. */
+  readonly cpuFlags?: readonly string[];
 }
 
 /** pvestatd reports every 10 s. A storage that does not answer slows each round by some seconds. */

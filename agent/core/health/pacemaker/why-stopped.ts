@@ -60,7 +60,11 @@ export interface Need extends Pick<Dependency, 'id' | 'kind' | 'needsPromoted'> 
   readonly other: Workload;
 }
 
-export function listNeeds({ constraints, workloads }: Scene, workload: Workload, isPromotion: boolean): Need[] {
+export function listNeeds(
+  { constraints, workloads }: Pick<Scene, 'constraints' | 'workloads'>,
+  workload: Workload,
+  isPromotion: boolean,
+): Need[] {
   const [before] = workload.follows === undefined ? [] : withCibId(workloads, [workload.follows]);
   const declared = ofResources(constraints?.dependencies, workload.ids)
     .filter(({ isPromotedOnly }) => isPromotion || !isPromotedOnly)

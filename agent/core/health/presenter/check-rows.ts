@@ -53,12 +53,15 @@ function rate(check: Check, problems: readonly Problem[], { facts, health }: Sho
 
 const ANSWER_WORDS = { yes: 'Yes', no: 'No', unknown: 'Unknown', off: 'Off' };
 
-function listAnswers({ results }: Check): string[] {
+const UNTRIED = 'This assumes that fencing and each start succeed. The check tries neither.';
+
+function listAnswers({ id, results }: Check): string[] {
   const plain = results.filter(({ finding, subjects }) => finding === undefined && subjects.length > 0);
   return [...Map.groupBy(plain, ({ answer }) => ANSWER_WORDS[answer])].map(([answer, same]) => {
     const reasons = new Set(same.map(({ message = '' }) => message));
     const names = listNames([...new Set(same.flatMap(({ subjects }) => subjects))], 8);
-    return `${answer}: ${names}. ${reasons.size === 1 ? [...reasons].join() : ''}`.trim();
+    const text = `${answer}: ${names}. ${reasons.size === 1 ? [...reasons].join() : ''}`.trim();
+    return id === 'recovery' && answer === ANSWER_WORDS.yes ? `${text} ${UNTRIED}` : text;
   });
 }
 

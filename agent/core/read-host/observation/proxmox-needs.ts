@@ -1,17 +1,18 @@
 /** Reads what the HA guests of Proxmox VE need on a node, and which of their files and mapped devices this node has. Pure. */
 import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { readProperties } from '../../guests/conf/properties.ts';
-import { atNextStart, judgeLines } from '../../guests/conf/proxmox-lines.ts';
+import { atNextStart, judgeLines, needsOf } from '../../guests/conf/proxmox-lines.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import { listMappings, readStartNeeds } from '../../guests/start-needs.ts';
 import { ownStorages } from '../../guests/storages/own-storages.ts';
 import { listFullReplicas } from '../../guests/storages/proxmox-volumes.ts';
+import { storageOf } from '../../health/observation/guest-needs.ts';
 import type { GuestMeans, Ties } from '../../health/observation/ha-rules.ts';
 import { splitFiles } from './proxmox-rules.ts';
 
 const DRIVES = 'rootfs|(efidisk|ide|sata|scsi|tpmstate|virtio|mp)[0-9]+|hookscript|cicustom';
 const DEVICES = '(hostpci|usb|serial|parallel|dev|virtiofs)[0-9]+';
-const SIZES = 'memory|balloon|sockets|cores|delete';
+const SIZES = 'memory|balloon|sockets|cores|cpu|kvm|delete';
 /** Only the key of these lines is printed, and the bridge of a network device. */
 const PRIVATE = String.raw`net[0-9]+|args|affinity|hugepages|amd-sev|intel-tdx|lxc[.](mount[.]entry|include|hook[.][a-z-]+)`;
 
@@ -22,8 +23,10 @@ const PRIVATE = String.raw`net[0-9]+|args|affinity|hugepages|amd-sev|intel-tdx|l
 const LIST_PATHS = String.raw`BEGIN { path["local"] = "/var/lib/vz"; usual["iso"] = "template/iso"; usual["snippets"] = "snippets"; usual["images"] = "images" }
 $1 == "now" { now = $2 }
 /^pve[^:]*storage/ { split($0, part, "[/:]"); if (now - part[4] < 60) active[part[3]] = 1 }
-/^storage.cfg:[a-z]/ { id = $2; if ($1 ~ /:(nfs|cifs|cephfs|glusterfs):/) path[id] = "/mnt/pve/" id }
+/^storage.cfg:[a-z]/ { id = $2; kind[id] = $1; if ($1 ~ /:(nfs|cifs|cephfs|glusterfs):/) path[id] = "/mnt/pve/" id }
 $1 == "storage.cfg:" && $2 == "path" { path[id] = $3 }
+$1 == "storage.cfg:" && $2 == "pool" && kind[id] ~ /:zfspool:/ { pool[id] = $3 }
+/^replication.cfg:[a-z]/ { replicates = 1 }
 $1 == "storage.cfg:" && $2 == "content-dirs" { for (n = split($3, part, "[,=]"); n > 1; n -= 2) folder[id, part[n - 1]] = part[n] }
 /^mapping.directory/ && ("," $3 ",") ~ (",node=" node ",") && match($0, "path=[^,]+") { print substr($0, RSTART + 5, RLENGTH - 5) "\t" substr($0, RSTART + 5, RLENGTH - 5) }
 /^nodes[^:]*:(${DRIVES}):/ {
@@ -35,14 +38,27 @@ END {
     if (volume ~ "^/") print volume "\t" volume
     id = substr(volume, 1, index(volume, ":") - 1)
     file = substr(volume, length(id) + 2)
+    if (replicates && id in active && id in pool && file !~ "/") print volume "\tzfs:" pool[id] "/" file
     if (!(id in active) || !(id in path) || file !~ "^(iso|snippets|[0-9]+)/") continue
     type = file ~ "^[0-9]" ? "images" : substr(file, 1, index(file, "/") - 1)
     sub(type == "images" ? "^[0-9]+/base-[^/]*/" : "^[a-z]+/", "", file)
+    if (type == "images" && kind[id] ~ /:btrfs:/) sub(/[.]raw$/, "", file)
     print volume "\t" path[id] "/" (((id, type) in folder) ? folder[id, type] : usual[type]) "/" file
   }
 }`;
 
-const TEST_PATHS = String.raw`tab=$(printf "\t"); while IFS=$tab read -r name path; do if [ -e "$path" ]; then echo "found $name"; else echo "missing $name"; fi; done`;
+/** A replica on ZFS is a dataset, which exists only after the first run of its job. */
+const TEST_PATHS = String.raw`tab=$(printf "\t") datasets=
+while IFS=$tab read -r name path; do
+  word=missing
+  case $path in
+    zfs:*)
+      [ -n "$datasets" ] || datasets=$(zfs list -H -o name -t filesystem,volume 2>/dev/null | tr "\n" "\t" | grep .) || continue
+      case $tab$datasets in *"$tab${'$'}{path#zfs:}$tab"*) word=found ;; esac ;;
+    *) [ ! -e "$path" ] || word=found ;;
+  esac
+  echo "$word $name"
+done`;
 
 /** Prints only the lines about disks, devices and sizes, so no password or note leaves the node. */
 export const HA_TIES_SHELL = String.raw`cd /etc/pve || exit 1
@@ -59,11 +75,14 @@ lines=$(
   [ $# = 0 ] || printf '%s:\n' "$@"
   grep -sHE '^(\[|(${DRIVES}|${DEVICES}|${SIZES}|${PRIVATE})[:= ])' /dev/null "$@" |
     sed -E -e 's/^([^:]*:net[0-9]+:).*(bridge=[^,]*).*/\1 \2/' -e t -e 's/^([^:]*:(${PRIVATE}))[:= ].*/\1: -/'
-  grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content|content-dirs|target|remove_job)([[:space:]]|$)' storage.cfg replication.cfg
+  grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content|content-dirs|pool|target|remove_job)([[:space:]]|$)' storage.cfg replication.cfg
   grep -sHE "^[^[:space:]#]|^[[:space:]]+(mdev|map[[:space:]](.*,)?node=$node(,|$))" mapping/pci.cfg mapping/usb.cfg mapping/directory.cfg |
     sed 's/description=[^,]*//'
 )
 printf 'node %s\n%s\n' "$node" "$lines"
+case $lines in *lxc/*)
+  awk -F '[/:]' -v ids=" $ids" '$1 ~ /^pve.*vm/ && index(ids, " " $2 " ") && $11 ~ /^[0-9]+$/ { print "uses", $2, int($11 / 2 ^ 26 + 1) * 64 }' .rrd 2>/dev/null ;;
+esac
 [ ! -s mapping/usb.cfg ] || grep -sH '^PRODUCT=' /sys/bus/usb/devices/*/uevent
 if [ -s mapping/pci.cfg ]; then
   grep -sH '^PCI_ID=' /sys/bus/pci/devices/*/uevent
@@ -81,6 +100,7 @@ export function readHaTies(text: string): Record<string, Ties> {
   const files = splitFiles(text);
   const storages = readStorages(files.get('storage.cfg') ?? '');
   const isComplete = hasAllNeeds(text);
+  const usedMib = new Map([...text.matchAll(/^uses (\d+) (\d+)$/gm)].map(([, vmid, mib]) => [vmid, Number(mib)]));
   const tied = [...files].flatMap(([path, lines]) => {
     const [, node = '', folder, vmid] = /^nodes\/([^/]+)\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
     if (vmid === undefined) return [];
@@ -90,11 +110,18 @@ export function readHaTies(text: string): Record<string, Ties> {
     const localStorages = ownStorages(conf, kind, storages).filter(
       (id) => !isComplete || !storages.some((storage) => storage.id === id && storage.isShared),
     );
+    const replicas = localStorages.length === 0 ? [] : listFullReplicas(files, { kind, node, vmid: Number(vmid) });
+    const needs = readStartNeeds(conf, kind, storages);
+    const datasets = (replicas.length === 0 ? [] : needsOf(conf, kind).volumes).flatMap(({ slot, volume }) =>
+      localStorages.includes(storageOf(volume)) && !volume.includes('/') ? { slot, name: volume } : [],
+    );
+    // The limit of a container says little, because most never reach it.
+    const memory = kind === 'vm' ? needs.memory : { most: 0, least: (usedMib.get(vmid) ?? 0) * 2 ** 20 };
     const ties = {
       localStorages,
-      replicas: localStorages.length === 0 ? [] : listFullReplicas(files, { kind, node, vmid: Number(vmid) }),
+      replicas,
       hasDevices: judgeLines(conf, kind).devices.some(({ isMapped }) => !isMapped),
-      ...(isComplete && { needs: readStartNeeds(conf, kind, storages) }),
+      ...(isComplete && { needs: { ...needs, memory, files: [...needs.files, ...datasets] } }),
     };
     return [[`${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`, ties] as const];
   });

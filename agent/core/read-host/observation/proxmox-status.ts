@@ -15,7 +15,8 @@ echo "node $node"
 date '+now %s'
 stat -c 'changed %Y %n' .rrd storage.cfg /run/systemd/units/invocation:pve-cluster.service /run/systemd/units/invocation:pvestatd.service 2>/dev/null
 grep -asE "^pve[^/]*(node|storage)[^/]*/$node(:|/)" .rrd
-grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content)([[:space:]]|$)' storage.cfg
+grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content|vgname)([[:space:]]|$)' storage.cfg
+grep -sH '^vg:' /run/lvm/pvs_online/*
 for path in /sys/class/net/*; do
   case ${'$'}{path##*/} in tap[0-9]*i* | veth[0-9]*i* | fwbr[0-9]* | fwpr[0-9]* | fwln[0-9]*) ;; *) echo "interface ${'$'}{path##*/}" ;; esac
 done
@@ -26,6 +27,7 @@ FILENAME ~ /fstab/ { sub("/+$", "", $2); if ($1 !~ /^#/ && $2 ~ "^/." && $4 !~ /
 /^(MemTotal|MemAvailable|SwapTotal):/ { print $1, $2 }
 /^(size|c_min) / { print "arc_" $1 ":", $3 }
 /^processor/ { count++ }
+/^flags/ && count == 1
 END { print "processors:", count }' "$@"`;
 
 /** pvestatd cannot tell an empty mount point from a storage, unless it has the option is_mountpoint. */
@@ -63,17 +65,23 @@ export function readNodeStatus(text: string): NodeStatus {
     return roundS - lastS < MISSED_S || undefined;
   };
   const unmounted = text.match(/(?<=^unmounted ).*/gm) ?? [];
+  const online = [...text.matchAll(/^\/run\/lvm\/pvs_online\/(\w+):vg:(.+)$/gm)];
+  const cpuFlags = /^flags\s*: (.+)$/m.exec(text)?.[1]?.split(' ');
   const storages = readStorages(text.match(/(?<=^storage\.cfg:).*/gm)?.join('\n') ?? '')
     .filter(({ isDisabled, nodes }) => !isDisabled && (nodes.length === 0 || nodes.includes(node)))
     .map((storage): StorageStatus => {
       const { id } = storage;
       const point = findUnmounted(storage, unmounted);
       const isActive = point === undefined && rate(id);
+      const physicalVolumes = online.flatMap(([, volume = '', group]) =>
+        storage.isShared && group === storage.options.get('vgname') ? volume : [],
+      );
       return {
         id,
         hasSharedDisks: hasSharedDisks(storage),
         ...(isActive !== undefined && { isActive }),
         ...(point !== undefined && { unmounted: point }),
+        ...(physicalVolumes.length > 0 && { physicalVolumes }),
       };
     });
   const cache = Math.max(0, fieldOf('arc_size') - fieldOf('arc_c_min') || 0);
@@ -86,5 +94,6 @@ export function readNodeStatus(text: string): NodeStatus {
       all: (fieldOf('MemTotal') + fieldOf('SwapTotal')) * 1024,
     },
     processors: fieldOf('processors'),
+    ...(cpuFlags && { cpuFlags }),
   };
 }

@@ -1,6 +1,6 @@
-/** Reads whether a node has the units, the agents and the networks of Pacemaker's resources. It changes nothing. Pure. */
+/** Reads whether a node has the units, the agents, the devices and the networks of Pacemaker's resources. It changes nothing. Pure. */
 import type { ConnectedSubnet } from '../../conf/floating-address.ts';
-import type { InstalledAgent, ResourceSupport } from '../../health/observation/node-needs.ts';
+import type { InstalledAgent, NamedNeed, ResourceSupport } from '../../health/observation/node-needs.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
 import { quote } from '../../shell-word.ts';
@@ -8,14 +8,59 @@ import { ifExists } from '../../tool-output/sections.ts';
 
 /** Pacemaker writes one element on each line. */
 // shellcheck skip: This is an awk program.
-const LIST_AGENTS = String.raw`function get(name) {
+const GET = String.raw`function get(name) {
   return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
-}
+}`;
+
+// shellcheck skip: This is an awk program.
+const LIST_AGENTS = String.raw`${GET}
 function say(agent) { if (!seen[agent]++) print agent }
 /<(primitive|template) / && get("class") != "" {
   say(get("class") ":" (get("class") == "ocf" ? get("provider") ":" : "") get("type"))
 }
 /<(docker|podman) / { say("ocf:heartbeat:" substr($1, 2)) }`;
+
+/** Prints the id of a resource, a kind and a name. A share on the network needs only its mount program, and tmpfs needs nothing. */
+// shellcheck skip: This is an awk program.
+const LIST_NAMED = String.raw`${GET}
+function filesystem(device) {
+  if (value["fstype"] ~ /^(nfs4?|cifs|glusterfs)$/) return "program /sbin/mount." value["fstype"]
+  sub(/^(UUID=|(-U|--uuid)[ =]*)/, "/dev/disk/by-uuid/", device)
+  sub(/^(LABEL=|(-L|--label)[ =]*)/, "/dev/disk/by-label/", device)
+  return "device " (device ~ "^/dev/" ? device : "/dev")
+}
+/<(primitive|template|bundle) / { id = get("id"); type = get("type"); split("", value) }
+/<nvpair / { value[get("name")] = get("value") }
+/<(docker|podman) / { print id, substr($1, 2), get("image") }
+/<\/primitive>/ {
+  if (type == "Filesystem" && "device" in value) print id, filesystem(value["device"])
+  if (type == "VirtualDomain" && "config" in value) print id, "definition", value["config"]
+  if (type ~ /^(docker|podman)$/ && "image" in value) print id, type, value["image"]
+}`;
+
+/** The lists of images are read as files, because the programs are slow, and a call of docker starts its daemon. */
+const TEST_NAMED = String.raw`while read -r id kind name; do
+  state=missing
+  case $kind in
+    docker | podman)
+      case ${'$'}{name##*/} in *[:@]*) ;; *) name=$name:latest ;; esac
+      [ "$kind" = docker ] && list=/var/lib/docker/image/overlay2/repositories.json || list=/var/lib/containers/storage/overlay-images/images.json
+      kind=image
+      grep -qsF -e "\"$name\"" -e "/$name\"" "$list" && state=present || [ -s "$list" ] || state=unread ;;
+    *) [ ! -e "$name" ] || state=present ;;
+  esac
+  printf "named %s %s %s %s\n" "$id" "$kind" "$state" "$name"
+done`;
+
+/** Passes the output of "systemctl show" on, and adds the mandatory files that are missing. */
+// shellcheck skip: This is a sed program.
+const UNIT_FILES = String.raw`s/^EnvironmentFiles=\(\/[^*?]*\) (ignore_errors=no)$/file \1/p
+s/^ExecStart={ path=\(\/[^;]*\) ; .* ignore_errors=no .*/file \1/p
+s/^ExecStartPre=..*/Prepares=yes/
+/^\(EnvironmentFiles\|ExecStart\|file\)/!p`;
+const TEST_FILES = String.raw`while IFS= read -r line; do
+  case $line in "file "*) [ -e "${'$'}{line#file }" ] || printf "Missing=%s\n" "${'$'}{line#file }" ;; *) printf "%s\n" "$line" ;; esac
+done`;
 
 /** It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker. */
 export const RESOURCE_SUPPORT_SHELL = `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}
@@ -49,8 +94,12 @@ if [ -n "$has_addresses" ] && links=$(ip -o link) && routes=$(ip -o -4 route lis
   printf '%s\\n' "$links" | sed -n 's/^[0-9]*: \\([^:@]*\\).*/interface \\1/p' | grep -vE '^interface (veth|tap|vnet)[0-9]'
   { printf '%s\\n' "$routes"; ip -o -6 route list proto kernel 2>/dev/null; } | sed 's/^/route /'
 fi
+case $agents in *:Filesystem* | *:VirtualDomain* | *:docker* | *:podman*)
+  awk ${quote(LIST_NAMED)} "$file" | timeout -k 1 4 sh -c ${quote(TEST_NAMED)} ;;
+esac
 echo units
-[ $# = 0 ] || systemctl show -p LoadState,UnitFileState -- "$@" 2>/dev/null
+[ $# = 0 ] || systemctl show -p LoadState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage -- "$@" 2>/dev/null |
+  sed -n ${quote(UNIT_FILES)} | timeout -k 1 4 sh -c ${quote(TEST_FILES)}
 exit 0`;
 
 /** systemd loads each unit for the answer, so the interval in seconds grows with their number. */
@@ -68,9 +117,15 @@ function readUnit(name: string, link: string, block: string): InstalledAgent {
     (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1],
   );
   const state = UNIT_STATES[load] ?? 'broken';
-  if (state !== 'installed' || boot !== 'enabled') return { state, name };
+  if (state !== 'installed') return { state, name };
+  // An earlier command or unit may create the file, above all in /run. A root directory gives its path another meaning.
+  const missingFile = /^(Prepares|Root(Directory|Image))=./m.test(block)
+    ? undefined
+    : /^Missing=(?!(?:\/var)?\/run\/)(.+)$/m.exec(block)?.[1];
+  const unit = { state, name, ...(missingFile !== undefined && { missingFile }) };
+  if (boot !== 'enabled') return unit;
   const isLinked = link !== '' && !/^(\/etc|\/run|(\/usr(\/local)?)?\/lib)\/systemd\/system\//.test(link);
-  return { state, name, startsAtBoot: true, ...(isLinked && { linkedFrom: link }) };
+  return { ...unit, startsAtBoot: true, ...(isLinked && { linkedFrom: link }) };
 }
 
 function readSubnet([destination = '', ...words]: readonly string[]): ConnectedSubnet | [] {
@@ -102,8 +157,12 @@ export function readResourceSupport(text: string): ResourceSupport {
     else if (!hasScript) agents.delete(agent);
   }
   const interfaces = rowsOf('interface').flat();
+  const named = [
+    ...head.matchAll(/^named (\S+) (device|program|definition|image) (present|missing|unread) (.+)$/gm),
+  ].map(([, id = '', kind, state, name]) => [id, { kind, state, name } as NamedNeed] as const);
   return {
     agents: Object.fromEntries(agents),
+    ...(named.length > 0 && { named: Object.fromEntries(named) }),
     ...(interfaces.length > 0 && { network: { interfaces, subnets: rowsOf('route').flatMap(readSubnet) } }),
   };
 }

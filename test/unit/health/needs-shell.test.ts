@@ -1,0 +1,114 @@
+/** Runs the scripts that read what workloads need, on real files. systemctl and zfs are imitations, which print the formats of their manuals. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, test } from 'node:test';
+import { HA_TIES_SHELL, readGuestMeans, readHaTies } from '../../../agent/core/read-host/observation/proxmox-needs.ts';
+import {
+  readResourceSupport,
+  RESOURCE_SUPPORT_SHELL,
+} from '../../../agent/core/read-host/observation/resource-support.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'ringmaster-needs-'));
+after(() => rmSync(root, { recursive: true }));
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text, { mode: 0o755 });
+}
+
+const imitate = (program: string, printed: string): void =>
+  write(`bin/${program}`, `#!/bin/sh\ncat <<'END'\n${printed}\nEND\n`);
+
+const run = (script: string): string =>
+  execFileSync('sh', ['-c', script.replaceAll(/\/var\/lib\/|\/etc\/pve/g, `${root}$&`)], {
+    encoding: 'utf8',
+    env: { PATH: `${root}/bin:${process.env['PATH']}` },
+  });
+
+const primitive = (id: string, type: string, values: Readonly<Record<string, string>>): string =>
+  [
+    `<primitive id="${id}" class="ocf" provider="heartbeat" type="${type}">`,
+    ...Object.entries(values).map(([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`),
+    '</primitive>\n',
+  ].join('\n');
+
+test('the devices, definitions and images of resources', () => {
+  write('var/lib/containers/storage/overlay-images/images.json', '[{"names":["docker.io/library/nginx:latest"]}]');
+  write(
+    'var/lib/pacemaker/cib/cib.xml',
+    primitive('here', 'Filesystem', { device: '/dev/null' }) +
+      primitive('gone', 'Filesystem', { device: 'UUID=0-0' }) +
+      primitive('scratch', 'Filesystem', { device: 'tmpfs', fstype: 'tmpfs' }) +
+      primitive('vm', 'VirtualDomain', { config: `${root}/a $(b).xml` }) +
+      primitive('old', 'podman', { image: 'nginx:1' }) +
+      primitive('other', 'docker', { image: 'nginx' }) +
+      '<bundle id="web">\n<podman image="nginx"/>\n</bundle>\n',
+  );
+  const { named = {} } = readResourceSupport(run(RESOURCE_SUPPORT_SHELL));
+  assert.deepEqual(
+    Object.entries(named).map(([id, { name, state }]) => `${id} ${state} ${name}`),
+    [
+      'here present /dev/null',
+      'gone missing /dev/disk/by-uuid/0-0',
+      'scratch present /dev',
+      `vm missing ${root}/a $(b).xml`,
+      'old missing nginx:1',
+      'other unread nginx:latest',
+      'web present nginx:latest',
+    ],
+  );
+});
+
+test('the files without which a unit does not start', () => {
+  const start = (path: string, key = 'ExecStart'): string =>
+    `${key}={ path=${path} ; argv[]=${path} -p secret ; ignore_errors=no ; pid=0 }`;
+  const units = {
+    sound: `${start('/bin/sh')}\nEnvironmentFiles=${root}/none (ignore_errors=yes)\nRootDirectory=`,
+    program: start(`${root}/none`),
+    settings: `${start('/bin/sh')}\nEnvironmentFiles=${root}/shop.env (ignore_errors=no)`,
+    prepared: `${start('/bin/sh', 'ExecStartPre')}\n${start(`${root}/none`)}`,
+  };
+  imitate(
+    'systemctl',
+    Object.values(units)
+      .map((lines) => `${lines}\nLoadState=loaded\n`)
+      .join('\n'),
+  );
+  write(
+    'var/lib/pacemaker/cib/cib.xml',
+    Object.keys(units)
+      .map((id) => `<primitive id="${id}" class="systemd" type="${id}"/>\n`)
+      .join(''),
+  );
+  const printed = run(RESOURCE_SUPPORT_SHELL);
+  assert.doesNotMatch(printed, /secret/);
+  assert.deepEqual(
+    Object.values(readResourceSupport(printed).agents).map(({ missingFile }) => missingFile),
+    [undefined, `${root}/none`, `${root}/shop.env`, undefined],
+  );
+});
+
+test('the replicas, the CPU type and the used memory of HA guests', () => {
+  const nowS = Math.floor(Date.now() / 1000);
+  const files = {
+    'ha/resources.cfg': 'vm: 100\n\nct: 101\n',
+    'storage.cfg': 'zfspool: tank\n\tpool rpool/data\n',
+    'replication.cfg': 'local: 100-0\n\ttarget db2\n\nlocal: 101-0\n\ttarget db2\n',
+    'nodes/db1/qemu-server/100.conf': 'cpu: x86-64-v3\nscsi0: tank:vm-100-disk-1,size=1G\n',
+    'nodes/db1/lxc/101.conf': 'memory: 8192\nrootfs: tank:subvol-101-disk-0,size=1G\n',
+    'nodes/db2/lrm_status': '',
+    '.rrd': `pve-storage-9.0/db2/tank:${nowS}:9:1\npve-vm-9.0/101:9:web:running:0:${nowS}:2:0.1:${2 ** 33}:${100 * 2 ** 20}:9\n`,
+  };
+  for (const [path, text] of Object.entries(files)) write(`etc/pve/${path}`, text);
+  symlinkSync('nodes/db2', join(root, 'etc/pve/local'));
+  imitate('zfs', 'rpool/data/vm-100-disk-10\nrpool/data/subvol-101-disk-0');
+  const printed = run(HA_TIES_SHELL);
+  const ties = readHaTies(printed);
+  assert.deepEqual([ties['vm:100']?.needs?.cpu, ties['ct:101']?.needs?.memory.least], ['x86-64-v3', 128 * 2 ** 20]);
+  assert.deepEqual(readGuestMeans(printed).files, { 'tank:vm-100-disk-1': false, 'tank:subvol-101-disk-0': true });
+  write('bin/zfs', '#!/bin/sh\nexit 1\n');
+  assert.deepEqual(readGuestMeans(run(HA_TIES_SHELL)).files, {});
+});
