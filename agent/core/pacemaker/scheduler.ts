@@ -42,7 +42,7 @@ const VERBS = 'Start|Stop|Move|Migrate|Recover|Restart|Promote|Demote|Re-promote
 
 /**
  * Prints the summary, and the scores of each resource that no node accepts. For the resources that go to a new node, it also prints all
- * nodes whose score is no lower.
+ * nodes whose score is no lower. Pacemaker 3 has a bullet before each line.
  */
 // shellcheck skip: This is an awk program.
 const SUMMARIZE = String.raw`function note(key, node, text) {
@@ -56,15 +56,16 @@ function tie(key, id, target,   i, equal) {
     if ((key, nodes[i]) in score && score[key, nodes[i]] >= score[key, target]) equal = equal "," nodes[i]
   if (equal != "," target) tied[equal] = tied[equal] " " id
 }
+{ sub(/^[ *]*/, "") }
 /^(native_color|pcmk__(native_allocate|primitive_assign)): / {
   if ($7 ~ /^-/) scores[$2] = scores[$2] ", " $6 " " $7; else fits[$2] = 1
   note($2, $6, $7)
   next
 }
 /^[^ ]+ promotion score on / { sub(/:[0-9]+$/, "", $1); note("promoted " $1, $5, $6) }
-/^[ *]*(${VERBS}) / {
+/^(${VERBS}) / {
   print
-  sub(/^[ *]*/, ""); sub(/ *[)].*/, "")
+  sub(/ *[)].*/, "")
   id = $2; sub(/:[0-9]+$/, "", id)
   if ($1 == "Promote") tie("promoted " id, id, $NF); else if ($1 ~ /^(Start|Move|Migrate|Recover)$/) tie($2, id, $NF)
 }

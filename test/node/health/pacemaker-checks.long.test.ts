@@ -143,14 +143,8 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       attributes: [{ 'master-db': 100 }, { 'master-db': 10 }, { 'master-db': 10 }],
     });
     assert.equal(answerOf(cluster, 'recovery', 'app'), 'yes: If db1 failed, it would start on db2 or db3.');
-    assert.deepEqual(await whatIf(1), [
-      'vip moves db2,db3',
-      'app moves db2,db3',
-      'db promoted db2,db3',
-      'report moves db2,db3',
-      'writer moves db2,db3',
-      'batch moves db3',
-    ]);
+    const tied = ['vip moves', 'app moves', 'db promoted', 'report moves', 'writer moves'];
+    assert.deepEqual(await whatIf(1), [...tied.map((effect) => `${effect} db2,db3`), 'batch moves db3']);
   });
 
   test('what an administrator has switched off raises no alarm', async () => {

@@ -154,7 +154,8 @@ test('sbd without a disk resets a node that loses quorum, and an unread sbd may 
     return [resets, possibleResets];
   };
   const sbd = { runs: true, isEnabled: true, hasDisk: false, timeoutS: 5, isStale: false, hasTimeoutOption: false };
-  const [armed, withDisk] = [known(sbd, 0), known({ ...sbd, hasDisk: true }, 0)];
+  const armed = known(sbd, 0);
+  const withDisk = known({ ...sbd, hasDisk: true }, 0);
   assert.deepEqual(listResets(armed, armed, armed), [[3], []]);
   assert.deepEqual(listResets(withDisk, withDisk, withDisk), [[], []]);
   assert.deepEqual(listResets(armed, armed, unreadable('late', 0)), [[], [3]]);

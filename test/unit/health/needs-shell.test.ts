@@ -5,6 +5,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
+import { PRINT_SUMMARY, readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { HA_TIES_SHELL, readGuestMeans, readHaTies } from '../../../agent/core/read-host/observation/proxmox-needs.ts';
 import {
   readResourceSupport,
@@ -111,4 +113,23 @@ test('the replicas, the CPU type and the used memory of HA guests', () => {
   assert.deepEqual(readGuestMeans(printed).files, { 'tank:vm-100-disk-1': false, 'tank:subvol-101-disk-0': true });
   write('bin/zfs', '#!/bin/sh\nexit 1\n');
   assert.deepEqual(readGuestMeans(run(HA_TIES_SHELL)).files, {});
+});
+
+test('the equal scores of Pacemaker 3.0.0, which prints bullets, and of 2.1.5', () => {
+  // These lines are from the output of the real crm_simulate.
+  const printed = `  * pcmk__primitive_assign: a allocation score on hp1: -INFINITY
+  * pcmk__primitive_assign: a allocation score on hp2: 0
+  * pcmk__primitive_assign: a allocation score on hp3: 0
+  * pcmk__primitive_assign: p allocation score on hp2: 0
+  * pcmk__primitive_assign: p allocation score on hp3: 20
+  * db:0 promotion score on hp2: 5
+  * db:1 promotion score on hp3: 5
+  * Start      a       (                        hp2 )
+  * Start      p       (                        hp3 )
+  * Promote    db:0    ( Unpromoted -> Promoted hp2 )`;
+  for (const text of [printed, printed.replaceAll('  * ', '')])
+    assert.deepEqual(
+      readTransition(run(`printed=${quote(text)}; ${PRINT_SUMMARY}`)).ties,
+      ['a', 'db'].map((resource) => ({ resource, nodes: ['hp2', 'hp3'] })),
+    );
 });

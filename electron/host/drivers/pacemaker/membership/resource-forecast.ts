@@ -93,7 +93,8 @@ export function forecastResources(output: string, leaving: readonly Leaving[], s
     predictions.flatMap(({ fate, workload }) =>
       fate === wanted ? (workload.containers ? workload.ids : workload.id) : [],
     );
-  const [stopped, demoted] = [idsOf('stops'), idsOf('demoted')];
+  const stopped = idsOf('stops');
+  const demoted = idsOf('demoted');
   const lost = [...stopped, ...demoted.map((id) => `the promoted role of ${id}`)];
   const risks = describeRisks(lost, predictions);
   const entries = present.nodes.filter((node) => leaving.some(({ nodeId }) => node.nodeId === nodeId));
