@@ -7,7 +7,7 @@ const PRODUCTS = ['agent', 'proxmox', 'pacemaker'] as const;
 export type Product = (typeof PRODUCTS)[number];
 
 /** The comments below a heading. */
-export interface Annotations {
+interface Annotations {
   /** The words of the comment `keywords:`, which only the search uses. */
   readonly keywords: string;
   /** The comment `applies to:`. Without it, a section applies where its page does, and a page to every cluster. */
