@@ -83,8 +83,16 @@ function listQuestions(subject: Subject, isFullCheck: boolean, isSelf: boolean):
   return [...observed, ...(isFullCheck ? questionsFor(subject) : []), ...pickQuestions('tree-conf')];
 }
 
+/** A command tries each login only once. A failure then leaves the check unknown, and does not change the exit code. */
+function withUnconfirmedLogins(observation: Observation): Observation {
+  const { peerLogins } = observation;
+  return peerLogins?.state === 'known'
+    ? { ...observation, peerLogins: { ...peerLogins, isChange: true } }
+    : observation;
+}
+
 function observe({ answers }: NodeAnswers, report: OwnReport | null): Observation {
-  const shell = readObservation(answers, Date.now());
+  const shell = withUnconfirmedLogins(readObservation(answers, Date.now()));
   if (report === null)
     return answers.get(REPORT.name)?.kind === 'said'
       ? { ...shell, agent: unreadable(NOT_COLLECTED, shell.atMs) }
