@@ -1,12 +1,9 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
-import type { Consequence } from '../core/conf/index.ts';
-import { answersAndWarnings } from '../core/changes/dependents/answer-words.ts';
 import type { EngineStatus, MemberStatus, QDeviceContact } from '../core/engine/engine.ts';
 import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
-import type { HealthComparison } from '../core/health/baseline/compare.ts';
 import type { PlannedStep } from '../core/procedure.ts';
-import type { ApplyPlan, Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
+import type { Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
 import { formatRingId } from '../core/totem/ids.ts';
 import { inLines, visibleLine } from '../core/visible-text.ts';
 
@@ -172,57 +169,6 @@ const VERDICT: Readonly<Record<Check['state'], string>> = { pass: 'ok', warn: 'w
 
 export const formatChecks = (checks: readonly Check[]): string =>
   checks.map(({ state, title, detail }) => `${VERDICT[state].padEnd(8)} ${title}: ${detail}\n`).join('');
-
-const METHOD: Readonly<Record<ApplyPlan['method'], string>> = {
-  reload: 'All nodes reload the file. No restart is required.',
-  'rolling-restart': 'The cluster engine restarts on one node at a time. The cluster keeps quorum.',
-  'whole-restart':
-    'The cluster engine restarts on ALL nodes at once. There is no quorum until the nodes have rejoined.',
-};
-
-const EFFECT = {
-  none: 'no effect on the running cluster',
-  live: 'live',
-  'rolling-restart': 'requires a rolling restart',
-  'whole-restart': 'requires a restart of all nodes at once',
-} as const;
-
-/** One indented line for each: `Votes needed: 2 of 3 -> 4 of 7`. */
-export const consequenceLines = (rows: readonly Consequence[]): string[] =>
-  rows.map(({ title, before, after, detail, trend }) => {
-    const values = before === null || before === after ? after : `${before} -> ${after}`;
-    const mark = trend === 'worse' || trend === 'better' ? ` [${trend}]` : '';
-    return `  ${title}: ${values}${mark}${detail === null ? '' : `. ${detail}`}`;
-  });
-
-export function formatPlan(plan: ApplyPlan): string {
-  const { dependents, fromVersion, version, changes, nodes, merged, method } = plan;
-  const lines = [
-    `corosync.conf version ${fromVersion} becomes version ${version}:`,
-    ...(changes.length === 0 ? ['  Only comments or the order of lines change.'] : []),
-    ...changes.flatMap(({ sentence, effect, advice }) => [
-      `  ${sentence} [${EFFECT[effect]}]`,
-      ...(advice ? [`    ${advice}`] : []),
-    ]),
-    // The next line tells of the restart.
-    ...(plan.consequences === undefined ? [] : ['Consequences:']),
-    ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),
-    METHOD[method],
-    ...new Set(changes.flatMap(({ advice, effect }) => (effect === 'live' ? (advice ?? []) : []))),
-    ...(merged ? ['The file has changed since you opened it. Both changes were merged.'] : []),
-    ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
-    ...answersAndWarnings(dependents, plan.warnings),
-  ];
-  return `${lines.join('\n')}\n`;
-}
-
-/** `Link 1: up -> down [worse]` for each row. */
-export function formatHealth({ rows }: HealthComparison): string {
-  const lines = rows.map(
-    ({ after, before, isWorse, label }) => `  ${label}: ${before} -> ${after}${isWorse ? ' [worse]' : ''}\n`,
-  );
-  return `Health before -> after:\n${lines.join('')}`;
-}
 
 /** Shows the time of this machine's clock, as journalctl(1) does. The Swedish format is that of ISO 8601. */
 export const time = (ms: number): string => new Date(ms).toLocaleString('sv-SE');

@@ -17,7 +17,7 @@ import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { askPmxcfs } from './ask-pmxcfs.ts';
 import { engineMetrics } from './engine-metrics.ts';
 import { pacemakerMetrics } from './pacemaker-metrics.ts';
-import { gauge, metricsText, type Metric } from './text-format.ts';
+import { gauge, metricsText, type Metric } from '../core/metrics-text.ts';
 
 /** The parts are asked at the same time, so that all end well within the 10 s that Prometheus waits by default. */
 const PART_MS = 3_000;

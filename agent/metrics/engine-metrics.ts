@@ -6,7 +6,7 @@ import type { EngineStatus } from '../core/engine/engine.ts';
 import type { LinkReading } from '../core/health/link-history/reading.ts';
 import { formatRingId } from '../core/totem/ids.ts';
 import type { PathReading } from '../core/totem/links/path-reading.ts';
-import { counter, gauge, type Labels, type Metric, type Sample } from './text-format.ts';
+import { counter, gauge, type Labels, type Metric, type Sample } from '../core/metrics-text.ts';
 
 export function engineMetrics(status: EngineStatus, reading: LinkReading | null): Metric[] {
   const { clusterName, configVersion, engine, members, quorum, state } = status;

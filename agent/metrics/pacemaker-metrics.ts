@@ -1,7 +1,7 @@
 /** Pacemaker's metrics, with the names, labels and meanings of ha_cluster_exporter (its collector/pacemaker). Pure. */
 import type { Element } from '@xmldom/xmldom';
 import { allIn, childOf, childrenOf, readXml, valueOf } from '../core/pacemaker/xml.ts';
-import { gauge, untyped, type Metric, type Sample } from './text-format.ts';
+import { gauge, untyped, type Metric, type Sample } from '../core/metrics-text.ts';
 
 const NODE_STATES = 'online standby standby_onfail maintenance pending unclean shutdown expected_up dc'.split(' ');
 const RESOURCE_STATES = ['active', 'orphaned', 'blocked', 'failed', 'failure_ignored'];

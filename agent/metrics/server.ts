@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import { endpointOf, type MetricsPort } from '../os/metrics-port.ts';
 import { monotonicMs } from '../os/monotonic.ts';
 import { messageOf } from '../core/result.ts';
-import { CONTENT_TYPE } from './text-format.ts';
+import { CONTENT_TYPE } from '../core/metrics-text.ts';
 
 export const MAX_CONNECTIONS = 32;
 /** A client that takes longer for its request loses its connection. */

@@ -11,7 +11,7 @@ import { isAboutReload } from '../../core/conf/review.ts';
 import type { Node } from '../../node/node.ts';
 import { messageOf } from '../../core/result.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
-import { consequenceLines } from '../pvecm-output.ts';
+import { consequenceLines } from '../../core/changes/edit-conf/plan-text.ts';
 import { complain } from '../terminal.ts';
 import { displayName, firstBytesOf, readConfFile, STDIN, readConfText } from './conf-file.ts';
 import { chooseTarget, dialectOption, profileOption, type DialectOption } from './conf-target.ts';

@@ -30,7 +30,8 @@ import {
   type JsonOption,
   type PvecmContext,
 } from '../pvecm-context.ts';
-import { formatHealth, formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
+import { formatHealth, formatPlan } from '../../core/changes/edit-conf/plan-text.ts';
+import { formatHistory, formatOpen } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
 import { readConfFile, STDIN } from './conf-file.ts';
 import { dialectOption, profileOption } from './conf-target.ts';

@@ -11,7 +11,7 @@ import { wordsOf } from '../../core/guests/conf/tables/checks.ts';
 import { SWITCH } from '../../core/guests/conf/tables/table.ts';
 import { fullName } from '../manual/add-help.ts';
 import { readSavedText } from '../../os/saved-text.ts';
-import { askPassword } from '../terminal.ts';
+import { askPassword } from '../../os/ask-password.ts';
 import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
 import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 

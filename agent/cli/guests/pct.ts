@@ -13,7 +13,7 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { SYSTEM_PATH } from '../../os/run-program.ts';
 import { readSavedText } from '../../os/saved-text.ts';
 import { addManualHelp } from '../manual/add-help.ts';
-import { askPassword } from '../terminal.ts';
+import { askPassword } from '../../os/ask-password.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
 import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';

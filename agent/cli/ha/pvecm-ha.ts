@@ -12,7 +12,7 @@ import { authorOf } from '../../node/node.ts';
 import { haText } from './ha-output.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { formatChecks, formatSteps } from '../pvecm-output.ts';
-import { askPassword } from '../terminal.ts';
+import { askPassword } from '../../os/ask-password.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { cannotBeDisarmed, isArmed } from '../../core/conf/watchdogs/self-fencing.ts';
 

@@ -17,7 +17,7 @@ import {
 } from '../../changes/qdevice/set-up.ts';
 import { agentParts, packedAgent } from '../installation/packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
-import { formatPlan } from '../pvecm-output.ts';
+import { formatPlan } from '../../core/changes/edit-conf/plan-text.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { hintAtBan } from '../../os/ssh-ban.ts';
 import { asRootAfterGreeting, becomeRoot, refusalWords, skipGreeting } from '../../os/sudo.ts';
-import { askPassword } from '../terminal.ts';
+import { askPassword } from '../../os/ask-password.ts';
 
 export interface SshAccess {
   /** ADDRESS or USER@ADDRESS. */

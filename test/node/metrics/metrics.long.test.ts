@@ -8,7 +8,7 @@ import { after, before, describe, test } from 'node:test';
 import { readRows } from '../../../agent/core/health/link-history/row.ts';
 import { alertRules, ALERTS } from '../../../agent/metrics/alert-rules.ts';
 import { pacemakerMetrics } from '../../../agent/metrics/pacemaker-metrics.ts';
-import { metricsText } from '../../../agent/metrics/text-format.ts';
+import { metricsText } from '../../../agent/core/metrics-text.ts';
 import { CASES, ruleTests } from './alert-cases.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 

@@ -14,7 +14,7 @@ import {
   type Diagnostic,
 } from '../../../agent/core/conf/index.ts';
 import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
-import { formatPlan } from '../../../agent/cli/pvecm-output.ts';
+import { formatPlan } from '../../../agent/core/changes/edit-conf/plan-text.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { whyLastLinkLost } from '../../../agent/core/rollout/links.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';

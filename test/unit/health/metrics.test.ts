@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { MAX_CONNECTIONS, serveMetrics } from '../../../agent/metrics/server.ts';
-import { gauge, metricsText } from '../../../agent/metrics/text-format.ts';
+import { gauge, metricsText } from '../../../agent/core/metrics-text.ts';
 import { metricsPortFile, readMetricsPort } from '../../../agent/os/metrics-port.ts';
 
 const address = '127.0.0.1';
