@@ -2,10 +2,11 @@
  * The desktop app as a Debian package, made of electron-builder's folder. electron-builder's own target would download fpm from
  * GitHub. The package needs no maintainer scripts: triggers of dpkg register the desktop entry and the icon.
  */
-import { chmod, cp, mkdir, readFile, symlink } from 'node:fs/promises';
+import { chmod, cp, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LINK_SCHEME } from '../electron/links.ts';
-import { packDebian, placeFile, type DebianPackage } from './debian-package.ts';
+import { buildCommand, RUN_SUBCOMMAND } from './command-bundle.ts';
+import { packDebian, placeFile, runPacker, type DebianPackage } from './debian-package.ts';
 import { NOTICES_FILE } from './notices/text.ts';
 import { project } from './project.ts';
 
@@ -40,6 +41,21 @@ MimeType=x-scheme-handler/${LINK_SCHEME};
 StartupWMClass=ringmaster
 `;
 
+const LAUNCHER = `#!/bin/sh
+here=${HOME}/command
+${RUN_SUBCOMMAND}
+exec ${HOME}/ringmaster "$@"
+`;
+
+/** The packaged Electron cannot run as Node, so the subcommands get the Node of the agent's runtime. */
+async function addCommand(root: string, runtime: string): Promise<void> {
+  const folder = join(root, HOME, 'command');
+  await mkdir(folder);
+  await runPacker('tar', ['-xzf', runtime, '-C', folder, 'node']);
+  await buildCommand(join(folder, 'command.cjs'));
+  await placeFile(join(root, 'usr/bin/ringmaster'), LAUNCHER, 0o755);
+}
+
 /** Writes ringmaster_VERSION_ARCH.deb into `output` and resolves to its path. Needs dpkg-deb. */
 export function buildAppPackage(
   folder: string,
@@ -52,8 +68,7 @@ export function buildAppPackage(
     await cp(folder, join(root, HOME), { recursive: true, verbatimSymlinks: true });
     // Chromium's sandbox uses this helper where a user may make no namespaces, as on Ubuntu since 24.04.
     await chmod(join(root, HOME, 'chrome-sandbox'), 0o4755);
-    await mkdir(join(root, 'usr/bin'));
-    await symlink(`..${HOME.slice('/usr'.length)}/ringmaster`, join(root, 'usr/bin/ringmaster'));
+    await addCommand(root, join(folder, 'resources', 'agent', `runtime-linux-${arch}.tar.gz`));
     await placeFile(join(root, 'usr/share/applications/ringmaster.desktop'), DESKTOP_ENTRY);
     const icon = await readFile(join(project, 'build', 'icon.png'));
     await placeFile(join(root, 'usr/share/icons/hicolor/512x512/apps/ringmaster.png'), icon);

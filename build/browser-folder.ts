@@ -6,6 +6,7 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
+import { buildCommand, RUN_SUBCOMMAND } from './command-bundle.ts';
 import { inlineNodeScripts } from './node-scripts.ts';
 import { buildNotices } from './notices/app-notices.ts';
 import { NOTICES_FILE } from './notices/text.ts';
@@ -39,8 +40,12 @@ export async function buildBrowserFolder(project: string, bundle: string, folder
   await cp(bundle, join(folder, 'agent'), { recursive: true });
   if (windows) await writeFile(join(folder, 'ringmaster.cmd'), '@"%~dp0node.exe" "%~dp0ringmaster.cjs" %*\r\n');
   else {
-    const launcher =
-      '#!/bin/sh\nhere=$(dirname "$(readlink -f "$0")")\nexec "$here/node" "$here/ringmaster.cjs" "$@"\n';
+    await buildCommand(join(folder, 'command.cjs'));
+    const launcher = `#!/bin/sh
+here=$(dirname "$(readlink -f "$0")")
+${RUN_SUBCOMMAND}
+exec "$here/node" "$here/ringmaster.cjs" "$@"
+`;
     await writeFile(join(folder, 'ringmaster'), launcher, { mode: 0o755 });
   }
   if (process.platform === 'linux') await cp(join(project, 'build', UNIT), join(folder, UNIT));

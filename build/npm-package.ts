@@ -10,6 +10,7 @@ import { buildAgentBundle, type AgentManifest } from './agent-bundle.ts';
 import { bundledAgent } from './agent-program.ts';
 import { readLock, RUNTIME_PACKAGES } from './agent-runtime.ts';
 import { NPM_PROGRAMS, ONLY_IN_CHECKOUT, OPTIONAL_MODULES } from './bundled-programs.ts';
+import { buildCommand } from './command-bundle.ts';
 import { demoDirectory } from './demo.ts';
 import { buildElectronShell } from './electron-shell.ts';
 import { inlineNodeScripts } from './node-scripts.ts';
@@ -38,6 +39,7 @@ async function main(): Promise<void> {
   await cp(page, join(output, 'dist', 'renderer'), { recursive: true });
   await cp(demoDirectory, join(output, 'dist', 'demo'), { recursive: true });
   await buildPrograms();
+  await buildCommand(join(output, 'build', 'command.cjs'));
   await nameCommands();
   await copyAgent(agent);
   await describe();

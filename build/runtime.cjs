@@ -57,6 +57,7 @@ const child = spawn(node, [scriptOf(program), ...args], {
     NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'compiled'),
   },
 });
+exports.child = child;
 // The terminal sends Ctrl-C to both processes. Other signals reach this one only, and are passed on.
 process.on('SIGINT', () => undefined);
 for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(windows ? 'SIGTERM' : signal));

@@ -38,6 +38,8 @@ const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no
   --keep-lab  keep the lab running after the app exits
   --dir       lab directory (default: ${defaultDirectory()})
   --version   print the version
+
+"ringmaster help" lists the commands that work without a window, such as check and apply.
 `;
 
 const { during, say } = new StartProgress();

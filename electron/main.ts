@@ -72,6 +72,8 @@ const USAGE = `usage: ringmaster [--demo] [FILE]
   --demo       start the demo: a cluster of simulated nodes inside the app
   --self-test  test this installation and exit
   --version    print the version
+
+With the Debian package, "ringmaster help" lists the commands that work without a window.
 `;
 
 // These come before the lock of the single instance, so that they also answer while the app is open.

@@ -12,7 +12,9 @@ import { project } from '../project.ts';
 import { filesOf } from './libraries.ts';
 import { appNotices, NOTICES_FILE } from './text.ts';
 
-const SHELLS = ['main.ts', 'preload.ts', 'ssh-crypto.ts', 'browser.ts'].map((name) => join(project, 'electron', name));
+const SHELLS = ['main.ts', 'preload.ts', 'ssh-crypto.ts', 'browser.ts', 'command/main.ts'].map((name) =>
+  join(project, 'electron', name),
+);
 
 /** Builds the page when it is old, asks the bundlers what each program contains, and resolves to the path of the file. */
 export async function buildNotices(): Promise<string> {

@@ -497,8 +497,8 @@ export interface BackendApi
    * of Proxmox VE or Pacemaker moves what it runs there to other nodes.
    */
   setStandby(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
-  /** Asks the nodes for everything that the page cannot know about stopping this node. Changes nothing. */
-  askBeforeStop(clusterId: string, nodeId: number): Promise<StopDetails>;
+  /** Asks the nodes for everything that the page cannot know about stopping this node, and `alongWith` at the same time. Changes nothing. */
+  askBeforeStop(clusterId: string, nodeId: number, alongWith?: readonly number[]): Promise<StopDetails>;
   /** Plans this host as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
   planWitness(clusterId: string, hostId: string): Promise<QDevicePlan>;
   /** Installs the QDevice on the host, and has the nodes ask it. */
@@ -565,8 +565,8 @@ export interface BackendApi
   dissolve(clusterId: string): Promise<{ operation: string }>;
   /** Says what the change would do to guests, HA and the rest, or rejects with a refusal. Empty when no connected agent has this call. */
   dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
-  /** Examines every member that is connected, and repeats all measurements. Changes nothing. */
-  checkUp(clusterId: string): Promise<ClusterCheckup>;
+  /** Examines every member that is connected, and repeats all measurements unless the caller has just connected. Changes nothing. */
+  checkUp(clusterId: string, when?: 'just-connected'): Promise<ClusterCheckup>;
   /** Ends the warning about these events of a finding, such as fencings. A later event brings it back. */
   acknowledge(clusterId: string, events: readonly Acknowledgement[]): Promise<void>;
   /** A second of packets between the host and all free hosts; nothing when there is no other. */

@@ -11,7 +11,7 @@ import type { Lab } from '../lab/lab.ts';
 import type { BackendApi, ClusterView, Snapshot } from './api.ts';
 import { author } from './author.ts';
 import type { CallContext } from './calls/call.ts';
-import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
+import { checkedApi, unguardedApi, withoutChanges } from './calls/guarded-api.ts';
 import { OpenCaptures } from './captures/open-captures.ts';
 import { runChange, runReading } from './command-scope.ts';
 import { Consoles } from './consoles.ts';
@@ -33,6 +33,7 @@ import { withCheckup } from './fleet/cluster-view.ts';
 import { isOfDemo } from './fleet/demo-runs.ts';
 import { Diagnoses } from './fleet/diagnoses.ts';
 import { Fleet } from './fleet/fleet.ts';
+import type { Visit } from './fleet/fleet-settings.ts';
 import { MovingHosts } from './fleet/moving-hosts.ts';
 import { OffMarks } from './fleet/off-marks.ts';
 import type { RemoteHost } from './fleet/remote-host.ts';
@@ -69,6 +70,7 @@ interface HostAppOptions {
   readonly shell: Snapshot['shell'];
   /** Without it the app remembers no secrets. */
   readonly keychain?: Keychain;
+  readonly visit?: Visit;
 }
 
 /** A check-up waits this long for the state of HA. */
@@ -99,6 +101,7 @@ export class HostApp {
 
   constructor(options: HostAppOptions) {
     this.#shell = options.shell;
+    const isVisit = options.visit !== undefined;
     this.#renderers = new Renderers(
       () => this.snapshot(),
       () => this.#fleet.refresh(),
@@ -116,7 +119,7 @@ export class HostApp {
     const warn = (message: string): void =>
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
     const commandLog = new CommandLog(options.settingsDirectory, warn);
-    const offMarks = new OffMarks(options.settingsDirectory, warn);
+    const offMarks = new OffMarks(options.settingsDirectory, warn, !isVisit);
     const acknowledgements = new Acknowledgements(options.settingsDirectory, warn);
     this.#captures = new OpenCaptures(options.settingsDirectory, changed);
     const watched = {
@@ -124,7 +127,7 @@ export class HostApp {
       clusters: () => this.#clusters(),
       operations: () => this.#operations.views(),
       // The desktop shell gives its alarms without a window too.
-      isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser',
+      isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser' || isVisit,
     };
     this.#diagnoses = new Diagnoses({
       ...watched,
@@ -133,6 +136,7 @@ export class HostApp {
     });
     this.#checkups = new Checkups({
       ...watched,
+      isShown: () => (options.visit === undefined ? watched.isShown() : options.visit.purpose === 'watch'),
       examine: (id, how) => runReading(() => checkCluster(this.#fleet, id, how)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
@@ -182,9 +186,9 @@ export class HostApp {
           void runChange({ title: 'Remove the files of a rollback' }, () => releaseEnded(history, ssh, facts));
       },
     });
-    this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, warn);
+    this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, warn, !isVisit);
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
-    this.#drills = new Drills(options.settingsDirectory, warn, () => context);
+    this.#drills = new Drills(options.settingsDirectory, warn, () => context, !isVisit);
     this.#linkHistories = new LinkHistories(this.#fleet);
     options.warnings?.forEach(warn);
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
@@ -198,6 +202,7 @@ export class HostApp {
     });
     this.#shutdowns = new Shutdowns(options.settingsDirectory, this.#fleet, { changed, warn });
     this.#rolling = new RollingRuns({
+      resumes: !isVisit,
       settingsDirectory: options.settingsDirectory,
       fleet: this.#fleet,
       edgeOf: (id) => {
@@ -236,7 +241,7 @@ export class HostApp {
       snapshot: () => this.snapshot(),
       changed,
     };
-    this.#returning = new ReturningNodes(context);
+    this.#returning = isVisit ? undefined : new ReturningNodes(context);
     this.api = unguardedApi(context);
   }
 
@@ -244,13 +249,19 @@ export class HostApp {
   connectRenderer(channel: RendererChannel): () => void {
     this.#checkups.changed();
     this.#diagnoses.changed();
-    return this.#renderers.connect(
-      channel,
-      withoutChanges(this.api, (id, endsWork) => {
-        const changed = [id, ...this.#operations.changedBy(id)];
-        return changed.map((one) => this.#fleet.refusal(one, endsWork)).find((reason) => reason !== null) ?? null;
-      }),
-    );
+    return this.#renderers.connect(channel, this.#permittedApi());
+  }
+
+  /** The calls with the guards that a page gets, for a client in this process. */
+  guardedApi(): BackendApi {
+    return checkedApi(this.#permittedApi());
+  }
+
+  #permittedApi(): BackendApi {
+    return withoutChanges(this.api, (id, endsWork) => {
+      const changed = [id, ...this.#operations.changedBy(id)];
+      return changed.map((one) => this.#fleet.refusal(one, endsWork)).find((reason) => reason !== null) ?? null;
+    });
   }
 
   snapshot(): Snapshot {

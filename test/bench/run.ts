@@ -2,6 +2,7 @@
 import { benchAddress } from './address.ts';
 import { benchApply } from './apply.ts';
 import { benchAssessment } from './assessment.ts';
+import { benchCheck } from './check.ts';
 import { benchDrag } from './drag.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
@@ -25,6 +26,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   address: benchAddress,
   apply: benchApply,
   assessment: benchAssessment,
+  check: benchCheck,
   drag: benchDrag,
   editor: benchEditor,
   engines: benchEngines,

@@ -49,9 +49,9 @@ export const incidentCalls = {
 /** The calls for the health check of a cluster. */
 export const checkupCalls = {
   checkUp: {
-    input: z.tuple([id]),
+    input: z.tuple([id, z.literal('just-connected').optional()]),
     permission: 'always',
-    run: ({ checkups }, clusterId) => checkups.run(clusterId, { measuresAll: true }),
+    run: ({ checkups }, clusterId, when) => checkups.run(clusterId, { measuresAll: true, isFresh: when !== undefined }),
   },
   acknowledge: {
     input: z.tuple([

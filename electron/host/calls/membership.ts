@@ -8,7 +8,7 @@ import { withWork } from '../drivers/stop-work.ts';
 import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import { byDriver, byFeature, gated, needingAllNodes, starts, type Calls } from './call.ts';
-import { address, clusterName, engine, id, link, nodeId, priority } from './schemas.ts';
+import { address, clusterName, engine, id, link, nodeId, priority, TOO_MANY_NODES } from './schemas.ts';
 
 const hostIds = z.array(id).min(1).max(400);
 
@@ -165,13 +165,18 @@ export const membershipCalls = {
 /** The calls before and after work on a node. */
 export const standbyCalls = {
   askBeforeStop: {
-    input: z.tuple([id, nodeId]),
+    input: z.tuple([id, nodeId, z.array(nodeId).max(400, TOO_MANY_NODES).optional()]),
     permission: 'always',
-    run: (context, clusterId, stopping) => {
+    run: (context, clusterId, stopping, alongWith = []) => {
       const cluster = context.fleet.cluster(clusterId);
       const node = cluster.members.find((one) => one.nodeId === stopping);
       if (node === undefined) throw new Error(noMemberReachable(cluster.name));
-      return withWork(driverOf(cluster).askBeforeStop(context, clusterId, node), context.fleet, clusterId, node);
+      return withWork(
+        driverOf(cluster).askBeforeStop(context, clusterId, node, alongWith),
+        context.fleet,
+        clusterId,
+        node,
+      );
     },
   },
   setStandby: {

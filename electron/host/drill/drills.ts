@@ -24,7 +24,9 @@ export class Drills {
   readonly #timer = setInterval(() => this.#resume(), RESUME_EVERY_MS).unref();
   #isClosed = false;
 
-  constructor(settingsDirectory: string, warn: (message: string) => void, context: () => DrillContext) {
+  /** `resumes`: it takes up the drills of a process that has ended. */
+  constructor(settingsDirectory: string, warn: (message: string) => void, context: () => DrillContext, resumes = true) {
+    if (!resumes) clearInterval(this.#timer);
     this.#context = context;
     this.#files = new DrillFiles(settingsDirectory, warn);
   }

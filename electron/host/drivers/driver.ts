@@ -90,7 +90,7 @@ interface DriverCore {
   /** Missing where all workloads belong to HA. */
   readonly configuredGuests?: Method<[], Promise<readonly ConfiguredGuest[]>>;
 
-  readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
+  readonly askBeforeStop: Method<[node: ClusterMember, alongWith: readonly number[]], Promise<StopDetails>>;
   readonly forecastFailure: Method<[loss: Loss], Promise<FailureForecast>>;
   readonly haState: Answers<'haState'>;
   /** HA migrates what it runs on the node to others, or uses the node again. Resolves when HA shows the result. */

@@ -28,13 +28,13 @@ const OF_SIMULATED = pickQuestions('now', 'installation', 'conf', 'key', 'addres
 export async function checkCluster(
   fleet: Fleet,
   clusterId: string,
-  { ignoresOperation, measuresAll }: CheckupOptions = {},
+  { ignoresOperation, isFresh = false, measuresAll }: CheckupOptions = {},
 ): Promise<ClusterCheckup> {
-  if (measuresAll) await measureAll(fleet, clusterId);
+  if (measuresAll) await measureAll(fleet, clusterId, isFresh);
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
     before.members.map(async (member) => {
-      const examined = await examine(fleet, before, member);
+      const examined = await examine(fleet, before, member, isFresh);
       return examined.ok ? examined.value : { name: member.name, reason: examined.error };
     }),
   );
@@ -45,16 +45,21 @@ export async function checkCluster(
 }
 
 /** A host that does not finish in time keeps its former measurements, whose age the checks show. */
-async function measureAll(fleet: Fleet, clusterId: string): Promise<void> {
+async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Promise<void> {
   const { members } = fleet.cluster(clusterId);
   const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
-  await withinOr(Promise.allSettled(watchers.map((watcher) => watcher.inspectAll(true))), MEASURE_MS, []);
+  await withinOr(
+    Promise.allSettled(watchers.map((watcher) => (isFresh ? watcher.inspectRest() : watcher.inspectAll(true)))),
+    MEASURE_MS,
+    [],
+  );
 }
 
 async function examine(
   fleet: Fleet,
   { engine, facts, islands, members }: ClusterView,
   node: ClusterMember,
+  isFresh: boolean,
 ): Promise<Result<ExaminedNode, string>> {
   if (node.hostId === null)
     return err(facts.isPartial ? 'the files have nothing from it' : 'it is not in the list of hosts');
@@ -63,13 +68,14 @@ async function examine(
   if (ssh === null) return err('it is not connected');
   const isUnwatched = host.simulated && host.watcher === null;
   // The observation comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
-  const reading = isUnwatched
-    ? null
-    : await withinOr(
-        host.observe().catch(() => null),
-        INSPECT_MS,
-        null,
-      );
+  const reading =
+    isUnwatched || (isFresh && host.watcher !== null)
+      ? null
+      : await withinOr(
+          host.observe().catch(() => null),
+          INSPECT_MS,
+          null,
+        );
   const observation = reading?.observation ?? host.hostReport?.observation;
   if (observation === undefined) return err('it is not responding');
   const subject = {

@@ -25,6 +25,8 @@ export interface CheckupOptions {
   readonly ignoresOperation?: true;
   /** It also repeats the measurements that have a schedule of their own, such as the logins between the nodes. */
   readonly measuresAll?: true;
+  /** The hosts have just been connected, so only the measurements that they lack are made. */
+  readonly isFresh?: boolean;
 }
 
 export interface CheckupPorts {

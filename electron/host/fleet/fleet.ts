@@ -1,5 +1,4 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
-import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
@@ -23,7 +22,7 @@ import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';
 import { DemoRuns, isOfDemo, type DemoOptions } from './demo-runs.ts';
-import { FleetSettings, type ListedHosts } from './fleet-settings.ts';
+import { FleetSettings, type ListedHosts, type Visit } from './fleet-settings.ts';
 import { withoutDefaultName } from './host-names.ts';
 import { informHosts } from './inform-hosts.ts';
 import { isSameHost, loginOfJump, wakeHostsBehind, wakeHostsOf } from './jump-hosts.ts';
@@ -44,6 +43,7 @@ interface FleetOptions extends DemoOptions {
   readonly fetchRuntime?: FetchRuntime | undefined;
   readonly lab: Lab | null;
   readonly keychain?: Keychain;
+  readonly visit?: Visit;
   /** A capture has a fleet of its own, so its hosts never mix with real ones. Its id precedes those of its clusters. */
   readonly capture?: { readonly id: string; readonly hosts: readonly RemoteHost[] };
 }
@@ -75,11 +75,6 @@ interface FleetEvents {
 /** How often the lab is checked for changes made on the command line, in milliseconds. */
 const LAB_EVERY_MS = 1000;
 
-/**
- * The most hosts that the app keeps, because each has a connection of its own. A cluster of Corosync has at most 384 nodes.
- */
-const MAX_HOSTS = 1000;
-
 export class Fleet {
   readonly #options: FleetOptions;
   readonly #events: FleetEvents;
@@ -104,7 +99,7 @@ export class Fleet {
     this.#events = events;
     this.demos = new DemoRuns(options.lab === null ? options : {});
     // Puts a damaged file of secrets aside, before they are read.
-    this.#settings = new FleetSettings(options.settingsDirectory);
+    this.#settings = new FleetSettings(options.settingsDirectory, options.visit);
     this.remembered = new RememberedSecrets(options.settingsDirectory, options.keychain ?? null, (warning) =>
       warning === null ? this.#changed() : this.#note('warning', warning),
     );
@@ -194,7 +189,7 @@ export class Fleet {
   /** How this app treats the clusters, by cluster id. */
   marks(): Record<string, ClusterMark> {
     const hosts = this.hosts();
-    const marks = followed(this.#settings.marks, hosts);
+    const marks = this.#options.visit ? this.#settings.marks : followed(this.#settings.marks, hosts);
     const warning = marks === this.#settings.marks ? null : this.#settings.follow(this.#listed(), marks);
     // Report the warning later: a snapshot is being made right now.
     if (warning !== null) setImmediate(() => this.#note('warning', warning));
@@ -220,6 +215,7 @@ export class Fleet {
 
   /** Why a cluster, or the cluster of a host, may not be changed from this app; null when it may. `endsWork`: as a rollback does. */
   refusal(id: string, endsWork = false): string | null {
+    if ((this.#options.visit?.purpose ?? 'change') !== 'change') return 'This command changes nothing.';
     const hosts = this.hosts();
     const clusterId = hosts.find((host) => host.id === id)?.clusterId ?? id;
     const cluster = this.clusters().find((known) => known.id === clusterId);
@@ -270,15 +266,13 @@ export class Fleet {
     return [...this.#hosts.values()].filter((host) => this.#clusters.clusterOf(host.id) === clusterId);
   }
 
-  get knownHostsFile(): string {
-    return this.#options.knownHostsFile;
+  get options(): Pick<FleetOptions, 'knownHostsFile' | 'visit'> {
+    return this.#options;
   }
 
   add(entry: HostAddress, readOnly = false): string {
-    const id = `host-${randomBytes(6).toString('hex')}`;
+    const id = this.#settings.chooseId(entry, this.#listed());
     const host = this.#checked(id, entry);
-    if (this.#listed().length >= MAX_HOSTS)
-      throw new Error(`The list has ${MAX_HOSTS} hosts, which is the maximum. Remove one that you do not need.`);
     const marks = [...this.#settings.marks, ...(readOnly ? [{ hosts: [id], colour: null, readOnly }] : [])];
     this.#settings.save([...this.#listed(), { id, host }], { marks });
     this.#open(id, host, null);
@@ -478,6 +472,7 @@ export class Fleet {
       ...(ofLab !== null && { nodeName: ofLab.nodeName }),
       labKnownHosts: ofLab?.knownHosts ?? null,
       appKnownHosts: this.#options.knownHostsFile,
+      clusterKeysFile: this.#options.visit?.clusterKeysFile,
       bundleDirectory: this.#options.bundleDirectory,
       fetchRuntime: this.#options.fetchRuntime,
       remembered: this.remembered,

@@ -38,6 +38,7 @@ export interface RemoteHostOptions {
   readonly connectSimulated?: (() => ReturnType<typeof openConnection>) | undefined;
   readonly capture?: NodeCapture;
   readonly appKnownHosts: string;
+  readonly clusterKeysFile?: string | undefined;
   readonly bundleDirectory: string;
   readonly fetchRuntime?: FetchRuntime | undefined;
   readonly remembered?: RememberedSecrets;
@@ -53,11 +54,12 @@ const CONNECT_WITHIN_MS = 10_000;
 const LAB_SSH_CONFIG = 'ServerAliveInterval 1\nServerAliveCountMax 4';
 
 export function connectOptionsOf(
-  { appKnownHosts, labKnownHosts, listed, shared }: RemoteHostOptions,
+  { appKnownHosts, clusterKeysFile, labKnownHosts, listed, shared }: RemoteHostOptions,
   secrets: Secrets,
 ): ConnectOptions {
+  const knownHostsFiles = clusterKeysFile === undefined ? [appKnownHosts] : [appKnownHosts, clusterKeysFile];
   // The user's SSH configuration and agent are not used for the lab.
   return labKnownHosts === null
-    ? { knownHostsFiles: [appKnownHosts], timeoutMs: CONNECT_WITHIN_MS, secrets: secrets.read, listed, shared }
+    ? { knownHostsFiles, timeoutMs: CONNECT_WITHIN_MS, secrets: secrets.read, listed, shared }
     : { knownHostsFiles: [labKnownHosts], timeoutMs: CONNECT_WITHIN_MS, userConfig: LAB_SSH_CONFIG, agent: null };
 }

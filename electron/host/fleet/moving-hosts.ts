@@ -54,11 +54,12 @@ export class MovingHosts {
   #hosts: readonly MovingHost[];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(directory: string, fleet: Fleet, warn: (message: string) => void) {
+  /** `resumes`: it also follows the hosts that were saved earlier. */
+  constructor(directory: string, fleet: Fleet, warn: (message: string) => void, resumes = true) {
     this.#directory = directory;
     this.#fleet = fleet;
     this.#warn = warn;
-    this.#hosts = this.#load();
+    this.#hosts = resumes ? this.#load() : [];
     this.#schedule();
   }
 

@@ -70,9 +70,12 @@ const isSameNode = (a: OffRecord, b: OffRecord): boolean =>
 export class OffMarks {
   readonly #directory: string;
   readonly #warn: (message: string) => void;
+  readonly #putsAside: boolean;
   #records: readonly OffRecord[];
 
-  constructor(directory: string, warn: (message: string) => void) {
+  /** `putsAside`: a file that cannot be read is renamed. */
+  constructor(directory: string, warn: (message: string) => void, putsAside = true) {
+    this.#putsAside = putsAside;
     this.#directory = directory;
     this.#warn = warn;
     this.#records = this.#load();
@@ -126,6 +129,7 @@ export class OffMarks {
       if (text === undefined) return [];
       const nodes = readRecords(text);
       if (nodes !== null) return nodes;
+      if (!this.#putsAside) throw new Error('it is damaged, or from a newer version');
       const aside = `${path}.unreadable-${Date.now()}`;
       renameSync(path, aside);
       this.#warn(`${path} is damaged, or from a newer version. It is kept as ${aside}, and no node is marked as off.`);

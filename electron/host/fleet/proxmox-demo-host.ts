@@ -55,6 +55,7 @@ export class ProxmoxDemoHost extends RemoteHost {
         new Map(questions.map(({ name }) => [name, { kind: 'said', code: 0, text: (Date.now() / 1000).toFixed(9) }])),
       exec: (script) => this.#demo.run(this.#name, script),
       inspectAll: () => this.observe(),
+      inspectRest: () => this.observe(),
     };
   }
 

@@ -57,11 +57,11 @@ export async function askFailureForecast(
 export async function askShutdownForecast(
   members: readonly Member[],
   observed: Observed,
-  nodeId: number,
+  nodeIds: readonly number[],
   isExpected: boolean,
 ): Promise<StopDetails> {
   const scene = describeScene(assessFacts(observed));
-  const loss = shutdownOf([nodeId]);
+  const loss = shutdownOf(nodeIds);
   const pacemaker = await askScheduler(members, scene, loss, isExpected).then(
     (simulation) => simulation && reportForecast(scene, forecastLoss(scene, loss, simulation)).effects,
     messageOf,

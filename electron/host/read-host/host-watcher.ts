@@ -35,6 +35,7 @@ interface WatcherEvents {
 interface Contact {
   isThorough: boolean;
   isComplete: boolean;
+  asksRest: boolean;
   retriesLogins: boolean;
   readonly changes: Set<Change>;
   readonly result: Promise<HostReading>;
@@ -81,6 +82,13 @@ export class HostWatcher {
     return reading;
   }
 
+  /** The same as `inspect`, and also the questions that were never asked. */
+  inspectRest(): Promise<HostReading> {
+    const reading = this.#schedule(true);
+    if (this.#next !== null) this.#next.asksRest = true;
+    return reading;
+  }
+
   async ask(questions: readonly Question[]): Promise<Answers> {
     return (await this.#open()).ask(questions);
   }
@@ -108,6 +116,7 @@ export class HostWatcher {
     const next: Contact = this.#next ?? {
       isThorough,
       isComplete: false,
+      asksRest: false,
       retriesLogins: false,
       changes: new Set(),
       result: this.#running.then(() => {
@@ -123,7 +132,13 @@ export class HostWatcher {
   }
 
   /** Nothing is stored before all answers are in, so a sign is never used up without its questions. */
-  async #contact({ changes: announced, isComplete, isThorough, retriesLogins }: Contact): Promise<HostReading> {
+  async #contact({
+    asksRest,
+    changes: announced,
+    isComplete,
+    isThorough,
+    retriesLogins,
+  }: Contact): Promise<HostReading> {
     const last = this.#last;
     const answers = new Map(this.#answers);
     const ask = async (questions: readonly Question[], atMs = Date.now()): Promise<void> => {
@@ -157,7 +172,9 @@ export class HostWatcher {
       isComplete && !retriesLogins
         ? this.#refusedAtMs.length === 0
         : mayTestLogins(this.#refusedAtMs, contact.nowMs, retriesLogins);
-    const due = (isComplete ? QUESTIONS : listDueQuestions(contact, changes, isThorough)).filter(
+    const usual: readonly Question[] = isComplete ? QUESTIONS : listDueQuestions(contact, changes, isThorough);
+    const isWanted = (question: Question): boolean => usual.includes(question) || !answers.has(question.name);
+    const due = (asksRest ? QUESTIONS.filter(isWanted) : usual).filter(
       ({ name }) => name !== 'peer-logins' || testsLogins,
     );
     const blocked = due.filter((question) => isBlocked(question, signs, answers));

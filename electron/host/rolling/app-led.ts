@@ -24,6 +24,8 @@ type Cluster = Pick<ClusterView, 'id' | 'name'> & { readonly members: readonly {
 
 export interface AppLedPorts {
   readonly settingsDirectory: string;
+  /** False where another process leads the stored runs. */
+  readonly resumes?: boolean;
   readonly fleet: Pick<Fleet, 'refusal'> & { cluster(id: string): Cluster; clusters(): readonly Cluster[] };
   /** Throws a sentence for a cluster on which the app leads no run. */
   edgeOf(clusterId: string): RollingEdge;
@@ -55,7 +57,7 @@ export class AppLedRuns {
     this.#ports = ports;
     this.#files = new RunFiles(ports.settingsDirectory);
     // Stored runs resume in the next turn of the event loop, because they need parts of the app that do not exist yet.
-    setImmediate(() => this.#leadAll());
+    if (ports.resumes !== false) setImmediate(() => this.#leadAll());
   }
 
   viewOf(cluster: Cluster): RollingView | null {

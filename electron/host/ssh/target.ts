@@ -191,7 +191,7 @@ export function nameUnsafeForShells({ address, user }: Pick<SshTarget, 'address'
 }
 
 /** `[user@]host[:port]`, also as a URI; null when it is neither. The name of a user may have an `@`. */
-function jumpOf(given: string): SshTarget | null {
+export function jumpOf(given: string): SshTarget | null {
   const [whole, scheme, user = '', host, port] =
     /^(ssh:\/\/)?(?:([^\s,/]+)@)?(\[[^\]\s]+\]|[^:@,/\s]+)(?::(\d+))?\/?$/.exec(given.trim()) ?? [];
   if (whole === undefined || host === undefined || host.startsWith('-')) return null;

@@ -131,6 +131,12 @@ describe('the Debian package of the app', { skip: whyNoHosts() || (await whyNoPa
     assert.equal(await host.run(`desktop-file-validate ${ENTRY}`), '');
   });
 
+  test('its subcommands need no display, and run as root too', async () => {
+    const { code, stdout } = await host.attempt('ringmaster check 127.0.0.1:1');
+    assert.equal(code, 3);
+    assert.match(stdout, /^UNKNOWN - 127\.0\.0\.1:1: /);
+  });
+
   test('a link starts it before it has ever run', async () => {
     await begin('xdg-open ringmaster://timeline');
     await shows('Timeline – Ringmaster');

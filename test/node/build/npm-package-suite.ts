@@ -67,6 +67,11 @@ export function npmPackageSuite(
       });
     });
 
+    test('"npx ringmaster check" reads a capture without a window', async () => {
+      const capture = join(project, 'renderer', 'captures', 'samples', 'proxmox.capture');
+      assert.match(await command(installed, 'npx', 'ringmaster', 'check', capture), /^OK - virt: /);
+    });
+
     test('both commands tell their version, and the package has its notices', async () => {
       const version = versionOf(project);
       assert.equal(await command(installed, 'npx', 'ringmaster', '--version'), `Ringmaster ${version}\n`);

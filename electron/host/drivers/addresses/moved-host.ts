@@ -89,7 +89,8 @@ export class MovedHost {
 
   /** Saves all that a login at the new address needs. The old address keeps working, and the app tries both. */
   async saveCredentials(movingHosts: MovingHosts): Promise<void> {
-    const { knownHostsFile, remembered } = this.#fleet;
+    const { remembered } = this.#fleet;
+    const { knownHostsFile } = this.#fleet.options;
     const known = readFileOrNull(knownHostsFile)?.toString().split('\n') ?? [];
     for (const line of this.#keyLines) if (!known.includes(line)) saveLine(knownHostsFile, line);
     for (const { question, value } of remembered.isAvailable ? await remembered.of(this.#id) : [])

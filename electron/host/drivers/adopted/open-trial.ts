@@ -134,6 +134,9 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
   return { ...comparison, id, version, stage: 'rollback' };
 }
 
+/** The ids of the clusters whose rollback is being started. A Keep that is still verifying gives way to it. */
+const rollingBack = new WeakMap<Context['fleet'], Set<string>>();
+
 /** Keeps the change if fresh evidence shows no loss but the accepted ones. Resolves to a sentence. */
 export async function confirmAdopted(
   context: Context,
@@ -175,6 +178,7 @@ async function verifyAndConfirm(
     : compareWithBaseline(nodes, baseline, 'trial', 'proof'));
   const refusal = whyNotKept(comparison, acceptedLosses);
   if (refusal !== null) throw new Error(refusal);
+  if (rollingBack.get(context.fleet)?.has(clusterId)) throw new Error('The change is being rolled back.');
   await sendConfirmation(meta.id, nodes);
   const accepted = comparison.losses.map(({ text }) => `Accepted: ${text}`);
   ended('confirmed', accepted.join(' '), by);
@@ -232,6 +236,12 @@ async function armHa(survey: Survey, nodes: Survey['nodes'], id: string): Promis
 
 /** Rolls back. Resolves to what the nodes have afterwards, and rejects with that unless the cluster is as it was. */
 export async function rollBackAdopted(context: Context, clusterId: string, by: string): Promise<string> {
+  const clusters = rollingBack.get(context.fleet) ?? new Set();
+  rollingBack.set(context.fleet, clusters.add(clusterId));
+  return rollBackOpenTrial(context, clusterId, by).finally(() => clusters.delete(clusterId));
+}
+
+async function rollBackOpenTrial(context: Context, clusterId: string, by: string): Promise<string> {
   const { decided = 'open' } = context.fleet.cluster(clusterId).facts.stoppedTrial ?? {};
   if (decided !== 'open') return finishStoppedTrial(context.fleet, clusterId, by);
   const trial = await requireOpenTrial(context, clusterId);

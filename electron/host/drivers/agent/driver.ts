@@ -80,9 +80,9 @@ export const agentDriver: ClusterDriver = {
     const members = fleet.cluster(clusterId).capabilities.isLive ? listShells(fleet, clusterId) : null;
     return askFailureForecast(members, fleet.observed(clusterId), loss, false);
   },
-  askBeforeStop: async ({ fleet }, clusterId, node) => {
+  askBeforeStop: async ({ fleet }, clusterId, node, alongWith) => {
     const [details, rrd] = await Promise.all([
-      askShutdownForecast(listShells(fleet, clusterId), fleet.observed(clusterId), node.nodeId, false),
+      askShutdownForecast(listShells(fleet, clusterId), fleet.observed(clusterId), [node.nodeId, ...alongWith], false),
       fleet
         .reachableMembers(clusterId)[0]
         ?.client?.read('.rrd')

@@ -19,8 +19,8 @@ import { pacemakerWorkloads } from './rolling.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
 const forecastBy = (hasPacemaker: boolean): Pick<ClusterDriver, 'askBeforeStop' | 'forecastFailure'> => ({
-  askBeforeStop: ({ fleet }, clusterId, { nodeId }) =>
-    askShutdownForecast(membersOf(fleet, clusterId), fleet.observed(clusterId), nodeId, hasPacemaker),
+  askBeforeStop: ({ fleet }, clusterId, { nodeId }, alongWith) =>
+    askShutdownForecast(membersOf(fleet, clusterId), fleet.observed(clusterId), [nodeId, ...alongWith], hasPacemaker),
   forecastFailure: ({ fleet }, clusterId, loss) => {
     const members = fleet.cluster(clusterId).capabilities.isLive ? membersOf(fleet, clusterId) : null;
     return askFailureForecast(members, fleet.observed(clusterId), loss, hasPacemaker);

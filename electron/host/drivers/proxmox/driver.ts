@@ -58,7 +58,8 @@ export const proxmoxDriver: ClusterDriver = {
     if (describeProxmoxHa(facts) === null) throw new Error('No node with quorum has reported the status of HA.');
     return forecastFailure(facts, loss);
   },
-  askBeforeStop: async ({ fleet }, clusterId, node) => sanitized(await askProxmox(fleet, clusterId, node)),
+  askBeforeStop: async ({ fleet }, clusterId, node, alongWith) =>
+    sanitized(await askProxmox(fleet, clusterId, node, alongWith)),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   standby: standbyThrough(requestProxmoxStandby, 'maintenance mode'),
 

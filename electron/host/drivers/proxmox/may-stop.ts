@@ -69,6 +69,7 @@ export async function askProxmox(
   fleet: Fleet,
   clusterId: string,
   lost: NodeLoss['lost'][number],
+  alongWith: readonly number[],
 ): Promise<StopDetails> {
   const { name: node } = lost;
   const [printed, state] = await Promise.all([
@@ -76,11 +77,13 @@ export async function askProxmox(
     proxmoxState(fleet, clusterId, true),
   ]);
   const files = filesIn(printed);
-  const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
+  const others = fleet
+    .cluster(clusterId)
+    .members.flatMap(({ name, nodeId }) => (name === node || alongWith.includes(nodeId) ? [] : [name]));
   const observed = describeScene(assessFacts(fleet.observed(clusterId)));
   const [, shutdownPolicy] = /^ha:.*\bshutdown_policy=(\w+)/m.exec(files.get('datacenter.cfg') ?? '') ?? [];
   const scene = { ...observed, proxmox: observed.proxmox && { ...observed.proxmox, shutdownPolicy } };
-  const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId])));
+  const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId, ...alongWith])));
   const limits = state.guests
     .filter((guest) => guest.node === node)
     .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects, observed.proxmox?.targets)] as const);

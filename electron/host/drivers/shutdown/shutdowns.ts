@@ -245,8 +245,9 @@ export class Shutdowns {
   /** The first node that is up can reach subnets that this computer cannot. */
   #wakeRest(record: ShutdownRecord, reports: JobReports): void {
     const clusterId = this.#clusterIdOf(record);
+    if (clusterId === null || this.#fleet.refusal(clusterId, true) !== null) return;
     for (const { hostId, name, nodeId } of record.nodes) {
-      if (clusterId === null || reports.has(name) || this.#woken.has(hostId)) continue;
+      if (reports.has(name) || this.#woken.has(hostId)) continue;
       this.#woken.add(hostId);
       // It fails until the app knows that the first node is online, so the next poll tries again.
       const waking = runChange({ title: `Wake ${name}` }, () => wakeIfPossible(this.#fleet, clusterId, nodeId));

@@ -51,7 +51,8 @@ export async function addOtherNodes(fleet: Fleet, clusterId: string, nodeIds: re
  * For a node that is reached directly, a key that the user has recorded wins: the host then shows that its key has changed. For one
  * behind the first node, the keys count on that route only, so a cluster cannot vouch for a machine elsewhere.
  */
-async function trustClusterKeys({ knownHostsFile }: Fleet, node: FoundNode): Promise<void> {
+async function trustClusterKeys({ options }: Fleet, node: FoundNode): Promise<void> {
+  const { knownHostsFile, visit } = options;
   const { resolved, records, isThroughFirst } = node;
   const hostEntry = (isThroughFirst ? routeLabel(resolved) : null) ?? serverLabel(resolved);
   const own = await recordsOf(readKnownHosts([knownHostsFile, ...resolved.knownHostsFiles]), hostEntry);
@@ -60,7 +61,7 @@ async function trustClusterKeys({ knownHostsFile }: Fleet, node: FoundNode): Pro
   const lines = trusted.flatMap(({ key, keyType }) =>
     own.some((one) => one.key === key) ? [] : `${hostEntry} ${keyType} ${key}`,
   );
-  for (const line of new Set(lines)) saveLine(knownHostsFile, line);
+  for (const line of new Set(lines)) saveLine(visit?.clusterKeysFile ?? knownHostsFile, line);
 }
 
 /** The new host sends a password only after its key was verified, as every host does. */

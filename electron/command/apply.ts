@@ -1,0 +1,176 @@
+/** `ringmaster apply`: puts a corosync.conf on trial, and keeps it only if the checks pass. */
+import { Option, type Command } from 'commander';
+import { messageOf } from '../../agent/core/result.ts';
+import { quote } from '../../agent/core/shell-word.ts';
+import { withFullStop } from '../../agent/core/typography.ts';
+import { until } from '../../agent/os/wait.ts';
+import type { ApplyConfRequest, ClusterView, ConfPlan, EndedApply } from '../host/api.ts';
+import type { Client } from './back-end.ts';
+import { catchInterrupts, followOperation } from './follow-operation.ts';
+import { repeated, secondsFrom, withLoginOptions } from './options.ts';
+import { progress } from './output.ts';
+import { listChoices, runWithPlan, withFileOptions, type Outcome, type PlanOptions } from './plan.ts';
+
+interface Choices {
+  readonly yes?: boolean;
+  readonly disarmHa?: boolean;
+  readonly keepHaArmed?: boolean;
+  readonly keepTimers?: boolean;
+  readonly allowUnsafeRollback?: boolean;
+  readonly acceptLoss?: readonly string[];
+  /** Seconds. */
+  readonly confirmWithin: number;
+}
+
+const BY_THEMSELVES =
+  'The nodes roll back by themselves unless the change was kept. Verify that with "ringmaster plan".';
+/** After its countdown a node needs this long to roll back, also with a restart of the cluster engine. */
+const ROLLBACK_MS = 180_000;
+/** The reports of the nodes lag behind an operation. */
+const REPORT_MS = 10_000;
+
+export function addApplyCommand(program: Command): void {
+  const command = withFileOptions(program.command('apply'))
+    .description('apply a corosync.conf; keep it if the checks pass, and roll it back otherwise')
+    .option('--yes', 'make the change; without it, only the plan is printed')
+    .addOption(new Option('--disarm-ha', 'disarm HA until the change is kept or rolled back').conflicts('keepHaArmed'))
+    .option('--keep-ha-armed', 'leave HA armed although the plan advises to disarm it')
+    .option('--keep-timers', 'do not raise the timers of Pacemaker and sbd that the plan names')
+    .option('--allow-unsafe-rollback', 'apply although the present file is too broken to roll back to')
+    .option('--accept-loss <key>', 'keep the change despite this loss, such as link:1 (repeatable)', repeated)
+    .option(
+      '--confirm-within <seconds>',
+      'the nodes roll back by themselves after this time',
+      secondsFrom(5, 3600),
+      60,
+    );
+  const exitCodes = '0 kept or nothing to change, 1 rolled back, 2 refused, 3 unknown or not fully rolled back.';
+  withLoginOptions(command, exitCodes).action((file: string, options: Choices & PlanOptions) =>
+    runWithPlan(file, options, async (session, cluster, plan) => {
+      const refusal = (await session.isReadOnly(cluster))
+        ? `${cluster.name} is in read-only mode. Choose "Allow changes" on its page in the app.`
+        : whyNotConfirmed(plan, options);
+      if (refusal !== null) return refused(refusal);
+      const signal = catchInterrupts('Interrupted. Rolling back; press Ctrl+C again to stop waiting.', BY_THEMSELVES);
+      return applyPlan({ client: session, clusterId: cluster.id, signal, report: progress }, plan, options);
+    }),
+  );
+}
+
+const refused = (reason: string): Outcome => ({ outcome: 'refused', message: `Nothing was changed. ${reason}` });
+
+/** `--yes` makes none of the risky choices. */
+export function whyNotConfirmed(plan: ConfPlan, choices: Choices): string | null {
+  const { ha, rollback } = listChoices(plan);
+  const missing = [
+    !(choices.disarmHa === true && plan.ha?.canDisarm === true) && plan.ha?.refusalWhileArmed,
+    choices.disarmHa !== true && choices.keepHaArmed !== true && ha,
+    choices.allowUnsafeRollback !== true && rollback,
+    choices.yes !== true && 'Add --yes to apply this plan.',
+  ].flatMap((sentence) => sentence || []);
+  return missing.length === 0 ? null : missing.join(' ');
+}
+
+interface Run {
+  readonly client: Client;
+  readonly clusterId: string;
+  readonly signal: AbortSignal;
+  readonly report: (line: string) => void;
+}
+
+const viewOf = ({ client, clusterId }: Run): ClusterView | undefined =>
+  client.snapshot().clusters.find(({ id }) => id === clusterId);
+
+export async function applyPlan(run: Run, plan: ConfPlan, choices: Choices): Promise<Outcome> {
+  const { client, clusterId, report, signal } = run;
+  const { baseDigest, ha, method, text, timers, version } = plan;
+  const request: ApplyConfRequest = {
+    text,
+    baseDigest,
+    method,
+    version,
+    confirmWithinMs: choices.confirmWithin * 1000,
+    disarmHa: choices.disarmHa === true && ha?.canDisarm === true,
+    ...(timers !== undefined && { raiseTimers: choices.keepTimers !== true }),
+  };
+  const earlier = (await client.api.confHistory(clusterId)).map(({ id }) => id);
+  let operation: string;
+  try {
+    if (signal.aborted) throw new Error('The apply was interrupted.');
+    ({ operation } = await client.api.applyConf(clusterId, request));
+  } catch (error) {
+    return refused(messageOf(error));
+  }
+  const { error, state } = await followOperation(client, operation, signal, report);
+  const said = state === 'done' ? await decideTrial(run, choices) : { isKept: false, words: [error ?? ''] };
+  if (said.isKept) return { outcome: 'kept', message: said.words.join(' ') };
+  const waitMs = request.confirmWithinMs + ROLLBACK_MS;
+  // An apply that has failed cannot have been kept: such an entry is somebody else's.
+  const isOwn = ({ id, outcome }: EndedApply): boolean =>
+    !earlier.includes(id) && (state === 'done' || outcome !== 'confirmed');
+  return readOutcome(run, isOwn, waitMs, said.words.filter(Boolean).map(withFullStop).join(' '));
+}
+
+/** Clicks *Keep changes*, which verifies the cluster first, and *Roll back now* if that fails or the user interrupts. */
+async function decideTrial(run: Run, { acceptLoss = [] }: Choices): Promise<{ isKept: boolean; words: string[] }> {
+  const { client, clusterId, report, signal } = run;
+  // Keep compares the six checks with those from before the trial, which the view must have by then.
+  await until(() => signal.aborted || viewOf(run)?.trial?.phase === 'confirm', REPORT_MS, 50);
+  const words: string[] = [];
+  if (!signal.aborted) {
+    report('Verifying the cluster');
+    const keeping = client.api.confirmConf(clusterId, acceptLoss).then(
+      (sentence) => ({ isKept: true, words: [sentence] }),
+      (error: unknown) => ({ isKept: false, words: [messageOf(error), ...suggestOverride(viewOf(run))] }),
+    );
+    const interrupted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null)));
+    const kept = await Promise.race([keeping, interrupted]);
+    if (kept?.isKept === true) return kept;
+    words.push(...(kept?.words ?? []));
+  }
+  if (signal.aborted) words.push('The apply was interrupted.');
+  report('Rolling back');
+  return { isKept: false, words: [...words, await client.api.revertConf(clusterId).catch(messageOf)] };
+}
+
+function suggestOverride(cluster: ClusterView | undefined): string[] {
+  const losses = cluster?.applyCheck?.comparison?.losses ?? [];
+  if (losses.length === 0 || !losses.every(({ canOverride }) => canOverride)) return [];
+  return [`To accept them, apply with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}.`];
+}
+
+/** Only the history tells how a trial has ended: a Keep may have come before the interrupt, and a rollback may be incomplete. */
+async function readOutcome(
+  run: Run,
+  isOwn: (ended: EndedApply) => boolean,
+  waitMs: number,
+  said: string,
+): Promise<Outcome> {
+  const { client, clusterId, report } = run;
+  const readEnd = async (): Promise<EndedApply | undefined> =>
+    (await client.api.confHistory(clusterId).catch(() => [])).find(isOwn);
+  const isOver = (): boolean => {
+    const view = viewOf(run);
+    return view !== undefined && view.reportedBy !== null && view.apply === null && view.trial === undefined;
+  };
+  const hasEnded = async (): Promise<boolean> => {
+    const outcome = (await readEnd())?.outcome;
+    return outcome === 'reverted' ? isOver() : outcome !== undefined;
+  };
+  if (!(await until(hasEnded, REPORT_MS, 250))) {
+    report('Waiting for the nodes to roll back');
+    await until(isOver, waitMs, 500);
+    await until(hasEnded, REPORT_MS, 500);
+  }
+  const ended = await readEnd();
+  const unknown = (reason: string): Outcome => ({ outcome: 'unknown', message: `${said} ${reason}` });
+  if (ended?.outcome === 'confirmed') return { outcome: 'kept', message: 'The change had already been kept.' };
+  if (ended?.outcome === 'refused') return refused(said);
+  if (ended === undefined || !isOver()) return unknown(BY_THEMSELVES);
+  if (ended.incomplete !== undefined) return unknown(`The rollback is incomplete on ${ended.incomplete}`);
+  const findDoubt = () =>
+    viewOf(run)?.findings.find(({ id }) => id === 'rollback-incomplete' || id === 'rollback-unverified');
+  await until(() => findDoubt() === undefined, 3 * REPORT_MS, 500);
+  const doubt = findDoubt();
+  return doubt ? unknown(doubt.message) : { outcome: 'rolled-back', message: `The change was rolled back. ${said}` };
+}

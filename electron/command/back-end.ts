@@ -1,0 +1,67 @@
+/** Starts the app's back end for a command, with the app's settings but none of its hosts. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { BackendApi, Snapshot } from '../host/api.ts';
+import { HostApp } from '../host/app.ts';
+import type { Visit } from '../host/fleet/fleet-settings.ts';
+import { openSettingsFolder, settingsIn } from '../host/settings-folder.ts';
+import { reasonOf } from '../host/saving.ts';
+import { EMPTY, readSettings, type Saved } from '../host/settings.ts';
+import { progress } from './output.ts';
+
+/** All that a subcommand may use: the calls of the page, and its snapshot. */
+export interface Client {
+  readonly api: BackendApi;
+  snapshot(): Snapshot;
+}
+
+export interface BackEnd extends Client {
+  close(): void;
+}
+
+export interface Settings {
+  readonly directory: string;
+  readonly saved: Saved;
+}
+
+/** Throws when a change is wanted and the file that has the read-only mode cannot be read. */
+export function readAppSettings(named: string | undefined, mayChange: boolean): Settings {
+  const directory = named === undefined ? openSettingsFolder().settingsDirectory : resolve(named);
+  let fault: string;
+  try {
+    const saved = readSettings(directory) ?? EMPTY;
+    if (!('kind' in saved)) return { directory, saved };
+    fault = saved.clause;
+  } catch (error) {
+    fault = `cannot be read: ${reasonOf(error)}`;
+  }
+  const sentence = `${join(directory, 'hosts.json')} ${fault}`;
+  if (mayChange)
+    throw new Error(`${sentence}. It may have put this cluster in read-only mode, so nothing was changed.`);
+  progress(`${sentence}. The saved hosts are not used.`);
+  return { directory, saved: EMPTY };
+}
+
+export function startBackEnd({ directory, saved }: Settings, purpose: Visit['purpose']): BackEnd {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-command-'));
+  const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+  process.once('exit', removeFolder);
+  const app = new HostApp({
+    ...settingsIn(directory),
+    lab: null,
+    // No command installs an agent.
+    bundleDirectory: folder,
+    shell: 'browser',
+    visit: { saved, purpose, clusterKeysFile: join(folder, 'known_hosts') },
+  });
+  return {
+    api: app.guardedApi(),
+    snapshot: () => app.snapshot(),
+    close() {
+      app.close();
+      process.off('exit', removeFolder);
+      removeFolder();
+    },
+  };
+}

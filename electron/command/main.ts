@@ -1,0 +1,44 @@
+/** The `ringmaster` command without a window. README.md says how to add a subcommand. */
+import { constants } from 'node:os';
+import { Command, CommanderError } from 'commander';
+import { messageOf } from '../../agent/core/result.ts';
+import { addApplyCommand } from './apply.ts';
+import { addCheckCommand } from './check.ts';
+import { addMayStopCommand } from './may-stop.ts';
+import { EXIT, flushOutput, progress } from './output.ts';
+import { addPlanCommand } from './plan.ts';
+import { addWatchCommand } from './watch/watch.ts';
+
+/** Commander repeats an unknown option with its value, which may be a password. */
+const withoutValue = (text: string): string =>
+  text.replace(/^(error: unknown option '(?:--[^=']*|-[^-']))[^\n]*/, "$1'");
+
+async function main(): Promise<void> {
+  const program = new Command('ringmaster')
+    .description('Check and change a cluster without a window. Without a command, ringmaster opens the app.')
+    .exitOverride()
+    .configureOutput({ outputError: (text) => progress(withoutValue(text).trimEnd()) });
+  for (const add of [addCheckCommand, addMayStopCommand, addPlanCommand, addApplyCommand, addWatchCommand])
+    add(program);
+  try {
+    await program.parseAsync();
+  } catch (error) {
+    if (!(error instanceof CommanderError)) progress(`ringmaster: ${messageOf(error)}`);
+    process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? EXIT.ok : EXIT.unknown;
+  }
+  await flushOutput();
+  // A login to a host that does not answer would keep the process alive.
+  process.exit();
+}
+
+// A reader that has closed its pipe must not end an apply halfway.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+// The default action would leave the temporary files. A subcommand that listens too decides by itself.
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+  process.on(name, () => process.listenerCount(name) === 1 && process.exit(128 + constants.signals[name]));
+// Node's own exit code would be 1, which means WARNING.
+process.on('uncaughtException', (error) => {
+  progress(`ringmaster: ${error.stack ?? messageOf(error)}`);
+  process.exit(EXIT.unknown);
+});
+void main();

@@ -1,0 +1,83 @@
+/** `ringmaster may-stop`: the forecast for a shutdown of some nodes. It changes nothing. */
+import type { Command } from 'commander';
+import { nodeNamed } from '../../agent/core/conf/named-node.ts';
+import { findingText } from '../../agent/core/health/finding.ts';
+import { stopFacts } from '../../agent/core/may-stop/collect.ts';
+import { answerText, mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import type { ClusterMember } from '../host/api.ts';
+import type { Client } from './back-end.ts';
+import { repeated, withLoginOptions, type LoginOptions } from './options.ts';
+import { EXIT, print, printJson } from './output.ts';
+import { Session } from './session.ts';
+
+interface MayStopOptions extends LoginOptions {
+  readonly target?: readonly string[];
+  readonly json?: boolean;
+}
+
+const EXIT_CODES = { yes: EXIT.ok, 'yes-but': EXIT.warning, no: EXIT.critical } as const;
+
+export function addMayStopCommand(program: Command): void {
+  const command = program
+    .command('may-stop')
+    .description('check whether nodes can be shut down together, and show what would stop; changes nothing')
+    .argument('<node...>', 'a target that is a node; with --target, the name of a node')
+    .option('--target <target>', 'reach the cluster through this target (repeatable)', repeated)
+    .option('--json', 'print JSON');
+  withLoginOptions(command, '0 yes, 1 yes with warnings, 2 no, 3 unknown.').action(
+    (nodes: readonly string[], options: MayStopOptions) =>
+      answer(nodes, options).catch((error: unknown) => {
+        const headline = `Unknown: ${messageOf(error)}`;
+        if (options.json === true) printJson({ answer: 'unknown', headline, findings: [] });
+        else print(`${headline}\n`);
+        process.exitCode = EXIT.unknown;
+      }),
+  );
+}
+
+async function answer(wanted: readonly string[], options: MayStopOptions): Promise<void> {
+  const session = new Session(options.target ?? wanted, options);
+  try {
+    await session.connect();
+    const { cluster } = session.requireCluster();
+    const nameOf = (node: string): string => (options.target === undefined && session.findNodeName(node)) || node;
+    const findNode = (node: string): ClusterMember => {
+      const found = nodeNamed(cluster.members, nameOf(node));
+      if (!found.ok) throw new Error(found.error);
+      return found.value;
+    };
+    const members = [...new Set(wanted.map(findNode))];
+    await session.examine();
+    const nodeIds = members.map(({ nodeId }) => nodeId);
+    const said = await session.inTime(askMayStop(session, cluster.id, nodeIds));
+    const { gaps, isComplete } = session.requireCluster();
+    if (!isComplete && said.answer !== 'no') throw new Error(gaps.join(' '));
+    if (options.json === true) {
+      const findings = said.findings.map((one) => ({ id: one.id, severity: one.severity, text: findingText(one) }));
+      const nodes = members.map(({ name }) => name);
+      printJson({ answer: said.answer, headline: said.headline, cluster: cluster.name, nodes, findings });
+    } else print(answerText(said));
+    process.exitCode = EXIT_CODES[said.answer];
+  } finally {
+    session.close();
+  }
+}
+
+export async function askMayStop(client: Client, clusterId: string, nodeIds: readonly number[]): Promise<StopAnswer> {
+  const readCluster = () => client.snapshot().clusters.find(({ id }) => id === clusterId);
+  const othersOf = (nodeId: number): number[] => nodeIds.filter((other) => other !== nodeId);
+  // Without quorum the guests may be unknown, and the answer says so.
+  const [listed, details] = await Promise.all([
+    readCluster()?.capabilities.listGuests === true ? client.api.guests(clusterId).catch(() => null) : { guests: [] },
+    Promise.all(nodeIds.map((nodeId) => client.api.askBeforeStop(clusterId, nodeId, othersOf(nodeId)))),
+  ]);
+  const cluster = readCluster();
+  if (cluster === undefined) throw new Error('This cluster no longer exists.');
+  const known = { cluster: cluster.facts, verdict: cluster.health, guests: listed?.guests ?? null };
+  return mayStop(
+    ...nodeIds.map((nodeId, at) =>
+      stopFacts({ ...known, details: details[at] ?? null }, nodeId, 'off', othersOf(nodeId)),
+    ),
+  );
+}

@@ -1,0 +1,169 @@
+/** `ringmaster plan`: reviews a corosync.conf against the live cluster. `apply` begins in the same way. */
+import type { Command } from 'commander';
+import { formatPlan } from '../../agent/core/changes/edit-conf/plan-text.ts';
+import { unifiedDiff } from '../../agent/core/conf/change-report/unified-diff.ts';
+import { model, parse, removeKey } from '../../agent/core/conf/index.ts';
+import { createKeyFilter } from '../../agent/core/conf/inline-key.ts';
+import { withEffects } from '../../agent/core/health/finding.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import type { ClusterView, ConfPlan, OpenedConf } from '../host/api.ts';
+import type { Client } from './back-end.ts';
+import { repeated, withLoginOptions, type LoginOptions } from './options.ts';
+import { EXIT, print, printJson, progress } from './output.ts';
+import { readInput } from './read-input.ts';
+import { Session } from './session.ts';
+
+export interface PlanOptions extends LoginOptions {
+  readonly target?: readonly string[];
+  readonly json?: boolean;
+}
+
+const EXIT_CODES = {
+  unchanged: EXIT.ok,
+  planned: EXIT.ok,
+  kept: EXIT.ok,
+  'rolled-back': EXIT.warning,
+  refused: EXIT.critical,
+  unknown: EXIT.unknown,
+} as const;
+
+export interface Outcome {
+  readonly outcome: keyof typeof EXIT_CODES;
+  readonly message: string;
+}
+
+export interface Review extends Outcome {
+  /** Only with `planned`. `present` is the cluster's file. */
+  readonly change?: { readonly plan: ConfPlan; readonly present: string };
+}
+
+const MAX_FILE_BYTES = 1024 * 1024;
+
+export const withFileOptions = (command: Command): Command =>
+  command
+    .argument('<file>', 'the corosync.conf that the cluster is to have (- is stdin)')
+    .option(
+      '--target <target>',
+      "the cluster (repeatable; default: the saved one of the file's cluster_name)",
+      repeated,
+    )
+    .option('--json', 'print JSON');
+
+export function addPlanCommand(program: Command): void {
+  const command = program.command('plan').description('review a corosync.conf against the cluster; changes nothing');
+  withLoginOptions(withFileOptions(command), '0 possible or nothing to change, 2 refused, 3 unknown.').action(
+    (file: string, options: PlanOptions) => runWithPlan(file, options, null),
+  );
+}
+
+type Apply = (session: Session, cluster: ClusterView, plan: ConfPlan) => Promise<Outcome>;
+
+/** Prints the plan, passes a possible one to `apply`, and prints the outcome. */
+export async function runWithPlan(file: string, options: PlanOptions, apply: Apply | null): Promise<void> {
+  let session: Session | undefined;
+  let review: Review | undefined;
+  const run = async (): Promise<Outcome> => {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(await readInput(file, MAX_FILE_BYTES));
+    const targets = options.target ?? [model(parse(text)).totem.clusterName ?? []].flat();
+    if (targets.length === 0) throw new Error('The file has no cluster_name. Enter a node with --target.');
+    session = new Session(targets, options, apply === null ? 'read' : 'change');
+    progress('Reading the cluster');
+    await session.connect();
+    const { cluster, gaps } = session.requireCluster();
+    if (options.target === undefined && cluster.name !== targets[0])
+      throw new Error(`No saved cluster is named ${targets.join()}. Enter a node with --target.`);
+    gaps.forEach((gap) => progress(gap));
+    progress(`Checking the file on the nodes of ${cluster.name}`);
+    review = await session.inTime(reviewFile(session, cluster.id, text));
+    if (review.change === undefined) return review;
+    if (options.json !== true) print(formatChange(review.change));
+    return apply === null ? review : apply(session, cluster, review.change.plan);
+  };
+  const { message, outcome } = await run().catch((error: unknown): Outcome => {
+    return { outcome: 'unknown', message: messageOf(error) };
+  });
+  session?.close();
+  if (options.json === true) printJson({ outcome, message, plan: review?.change ? toJson(review.change) : null });
+  else (EXIT_CODES[outcome] === EXIT.ok ? (line: string) => print(`${line}\n`) : progress)(message);
+  process.exitCode = EXIT_CODES[outcome];
+}
+
+/** With these, a node does not have or does not run the cluster's file. */
+const FILE_FAULTS = ['invalid-conf', 'restart-risk', 'tree-drift', 'drift', 'stale'];
+
+/** A file in git keeps its old config_version, or has none, while each apply raises that of the cluster. */
+function isInEffect(text: string, { file, isApplying, nodes }: OpenedConf, { health, members }: ClusterView): boolean {
+  const withoutVersion = (conf: string): string => removeKey(conf, 'totem', 'config_version');
+  const isSame = file.configVersion === null ? text === file.text : withoutVersion(text) === withoutVersion(file.text);
+  const online = nodes.filter(({ nodeName }) =>
+    members.some((node) => node.name === nodeName && node.state !== 'absent'),
+  );
+  return (
+    isSame &&
+    !isApplying &&
+    online.every(
+      ({ local, runningVersion }) =>
+        local?.digest === file.digest && (runningVersion ?? 0) === (file.configVersion ?? 0),
+    ) &&
+    !health.causes.flatMap(withEffects).some(({ fault, id }) => FILE_FAULTS.includes(fault ?? id))
+  );
+}
+
+/** The file replaces the cluster's own, as a paste into the editor does. */
+export async function reviewFile(client: Client, clusterId: string, text: string): Promise<Review> {
+  const opened = await client.api.openConf(clusterId);
+  const cluster = client.snapshot().clusters.find(({ id }) => id === clusterId);
+  if (cluster !== undefined && isInEffect(text, opened, cluster))
+    return { outcome: 'unchanged', message: `${cluster.name} already runs this file. Nothing was changed.` };
+  try {
+    const plan = await client.api.planConf(clusterId, text, opened.file.digest);
+    return { outcome: 'planned', message: 'Nothing was changed.', change: { plan, present: opened.file.text } };
+  } catch (error) {
+    const hideKeys = createKeyFilter(text, opened.file.text);
+    return { outcome: 'refused', message: `Nothing was changed. ${hideKeys(messageOf(error))}` };
+  }
+}
+
+/** A sentence for each risk that the user must accept, with its flags. */
+export function listChoices({ ha, isRollbackUnsafe }: ConfPlan): { ha?: string; rollback?: string } {
+  const keepArmed = ha?.refusalWhileArmed === undefined ? ', or --keep-ha-armed' : '';
+  return {
+    ...(ha?.canDisarm === true &&
+      (ha.needsDisarm === true || ha.refusalWhileArmed !== undefined) && {
+        ha: `HA should be disarmed until the change is kept or rolled back: apply with --disarm-ha${keepArmed}.`,
+      }),
+    ...(isRollbackUnsafe && {
+      rollback: 'A rollback would not restore a working file: apply with --allow-unsafe-rollback.',
+    }),
+  };
+}
+
+type Change = NonNullable<Review['change']>;
+
+/** The log of a pipeline must not get an inline key. */
+function formatChange({ plan, present }: Change): string {
+  const { ha, text, timers } = plan;
+  const hideKeys = createKeyFilter(present, text);
+  const notes = [
+    ha?.sentence,
+    ha?.advice,
+    ha?.needsDisarm === true && ha.warningWhileDisarmed,
+    ha?.refusalWhileArmed,
+    ...(timers?.changes.map(({ fromS, name, toS, why }) => `${name} is raised from ${fromS} s to ${toS} s. ${why}`) ??
+      []),
+    ...(timers?.manual ?? []),
+    ...Object.values(listChoices(plan)),
+  ].flatMap((note) => note || []);
+  const lines = [...unifiedDiff(present, text, hideKeys), '', ...formatPlan(plan).trimEnd().split('\n'), ...notes];
+  return `${lines.map(hideKeys).join('\n')}\n`;
+}
+
+function toJson({ plan, present }: Change): unknown {
+  const { changes, consequences = [], fromVersion, ha, method, nodes, text, timers = null, version, warnings } = plan;
+  const hideKeys = createKeyFilter(present, text);
+  const shown = { fromVersion, version, method, changes, consequences, nodes, warnings, ha, timers };
+  const whole = { ...shown, choices: listChoices(plan), diff: unifiedDiff(present, text, hideKeys) };
+  return JSON.parse(JSON.stringify(whole), (_key, value: unknown) =>
+    typeof value === 'string' ? hideKeys(value) : value,
+  );
+}

@@ -1,0 +1,65 @@
+/**
+ * `npm run bench -- check`: `ringmaster check` on three nodes, from its start to its exit. It takes turns with `ssh`, which runs the
+ * cluster's own status commands on each node: one after the other, as a loop in a script does, and all at once.
+ *
+ *   --only pcs,agent,proxmox    --rounds 5
+ */
+import assert from 'node:assert/strict';
+import { availableParallelism, loadavg } from 'node:os';
+import { parseArgs } from 'node:util';
+import { CLUSTERS, createUser, type CommandCluster } from '../hosts/command/clusters.ts';
+import { whyNoHosts } from '../hosts/lab/host-lab.ts';
+import { median } from './ring-measures.ts';
+
+async function compare(name: string, { lab, nodes, statusCommand }: CommandCluster, rounds: number): Promise<void> {
+  const user = createUser(lab, nodes);
+  const check = async (...targets: string[]): Promise<void> => {
+    const { all, code } = await user.run('check', ...targets);
+    assert.ok(code === 0 || code === 1, all);
+  };
+  const tools: Record<string, () => Promise<unknown>> = {
+    'ssh, node by node': async () => {
+      for (const node of nodes) await node.run(statusCommand);
+    },
+    'ssh, all at once': () => Promise.all(nodes.map((node) => node.run(statusCommand))),
+    'check with one node': () => check(nodes[0].address),
+    'check with all nodes': () => check(...nodes.map(({ address }) => address)),
+  };
+  const rows = Object.entries(tools).map(([tool, run]) => ({ tool, run, times: [] as number[] }));
+  try {
+    // The first round builds the command, and does not count.
+    for (let round = 0; round <= rounds; round += 1)
+      for (const { run, times } of rows) {
+        const startedMs = performance.now();
+        await run();
+        if (round > 0) times.push((performance.now() - startedMs) / 1000);
+      }
+  } finally {
+    user.remove();
+  }
+  const base = median(rows[0]?.times ?? []);
+  for (const { times, tool } of rows) {
+    const figures = `median ${median(times).toFixed(2)} s, ${(median(times) / base).toFixed(1)} times the first`;
+    console.log(`${name.padEnd(8)}${tool.padEnd(22)}${figures}   (${times.map((time) => time.toFixed(1)).join(' ')})`);
+  }
+  console.log(
+    `${name.padEnd(8)}${statusCommand}; load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`,
+  );
+}
+
+export async function benchCheck(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { only: { type: 'string', default: 'pcs,agent,proxmox' }, rounds: { type: 'string', default: '5' } },
+  });
+  const chosen = Object.entries(CLUSTERS).filter(([name]) => values.only.split(',').includes(name));
+  if (chosen.length < values.only.split(',').length) throw new Error('--only takes pcs, agent and proxmox');
+  if (!/^[1-9]\d?$/.test(values.rounds)) throw new Error('--rounds takes a number from 1 to 99');
+  const why = whyNoHosts();
+  if (why !== false) throw new Error(why);
+  console.log('The target is at most three times the time of ssh.');
+  for (const [name, open] of chosen) {
+    const cluster = await open();
+    await compare(name, cluster, Number(values.rounds)).finally(() => cluster.down());
+  }
+}
