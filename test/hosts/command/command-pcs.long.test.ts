@@ -1,0 +1,4 @@
+/** The `ringmaster` command on a cluster of pcs. */
+import { describeCommand } from './suite.ts';
+
+describeCommand('pcs');

@@ -1,0 +1,4 @@
+/** The `ringmaster` command on Proxmox VE. */
+import { describeCommand } from './suite.ts';
+
+describeCommand('proxmox');
