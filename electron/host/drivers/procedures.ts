@@ -123,7 +123,6 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   shutdown: {
     title: 'Shut down and start the whole cluster',
     reason: 'Without Pacemaker or Proxmox VE, the app cannot determine what is running on the nodes.',
-    reasons: onEach(['proxmox'], 'The shutdown has not been tested on this type of cluster yet.'),
   },
   firewall: {
     title: 'Edit the firewall',

@@ -17,6 +17,7 @@ import { bringBack } from './bring-back.ts';
 import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
 import { proxmoxCreation } from './creation.ts';
+import { planDisarmForShutdown } from './disarm.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
@@ -78,6 +79,7 @@ export const proxmoxDriver: ClusterDriver = {
     ledBy: 'app',
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, proxmoxWorkloads(fleet, clusterId)),
   },
+  shutdown: { kind: 'proxmox', planDisarm: ({ fleet }, clusterId) => planDisarmForShutdown(fleet, clusterId) },
   firewall: {
     program: 'pve-firewall',
     firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),

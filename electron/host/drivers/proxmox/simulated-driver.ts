@@ -14,7 +14,6 @@ import { absentOf, surveyCluster, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
 import type { ClusterDriver, DriverContext, Method, Starts } from '../driver.ts';
 import { startGuestOperation } from '../guest-operation.ts';
-import { planDisarmForShutdown } from './disarm.ts';
 import { proxmoxDriver as real } from './driver.ts';
 import { proxmoxState } from './ha.ts';
 import { predictConf } from './join-forecast.ts';
@@ -94,7 +93,7 @@ export const simulatedProxmoxDriver: ClusterDriver = {
 
   drill: true,
   join: { ...joinWith(planJoin), takesOneHost: true },
-  shutdown: { kind: 'proxmox', planDisarm: ({ fleet }, clusterId) => planDisarmForShutdown(fleet, clusterId) },
+  ...(real.shutdown && { shutdown: real.shutdown }),
   ...(real.haControl && { haControl: real.haControl }),
   ...(real.guests && { guests: { ...real.guests, changeGuests: migrateGuests } }),
 };
