@@ -200,7 +200,7 @@ export class HostApp {
       author,
       warn,
     });
-    this.#shutdowns = new Shutdowns(options.settingsDirectory, this.#fleet, { changed, warn });
+    this.#shutdowns = new Shutdowns(options.settingsDirectory, this.#fleet, { changed, warn }, !isVisit);
     this.#rolling = new RollingRuns({
       resumes: !isVisit,
       settingsDirectory: options.settingsDirectory,

@@ -38,6 +38,7 @@ const routeOf = ({ address, jump, port }: HostAddress): string => [address, port
 export class Shutdowns {
   readonly #fleet: Fleet;
   readonly #listeners: Listeners;
+  readonly #calms: boolean;
   readonly #records: ShutdownRecords;
   /** By the ID of the shutdown. */
   readonly #reports = new Map<string, JobReports>();
@@ -51,7 +52,9 @@ export class Shutdowns {
   #shown = '[]';
   #isClosed = false;
 
-  constructor(settingsDirectory: string, fleet: Fleet, listeners: Listeners) {
+  /** `calms` is false for a command, because monitoring must not read a cluster that is off as sound. */
+  constructor(settingsDirectory: string, fleet: Fleet, listeners: Listeners, calms: boolean) {
+    this.#calms = calms;
     this.#fleet = fleet;
     this.#listeners = listeners;
     this.#records = new ShutdownRecords(settingsDirectory, (message) => listeners.warn(message));
@@ -64,7 +67,7 @@ export class Shutdowns {
   /** Replaces the alarms that a shutdown explains. A coming reset and a split brain stay alarms. */
   addTo(cluster: ClusterView): ClusterView {
     const record = this.#findOpen(cluster.id);
-    if (record === undefined || record.isGivenUp) return cluster;
+    if (record === undefined || record.isGivenUp || !this.#calms) return cluster;
     const { phase, title } = this.#describe(record);
     const { diagnosis: _diagnosis, facts, health, ...rest } = cluster;
     const label = LABELS[phase];
