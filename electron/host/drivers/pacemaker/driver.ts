@@ -67,6 +67,7 @@ export const pacemakerDriver: ClusterDriver = {
 export const pcsDriver: ClusterDriver = {
   ...pacemakerDriver,
   type: 'pcs',
+  drill: true,
   addressChange: changeAddressesWith(openAdoptedCluster),
   qdevice: changeQDeviceWith(pcsQDevicePlanners),
   rename: renameWith(planPcsRename),

@@ -1,0 +1,29 @@
+/** Failure drills on a cluster that pcs created. */
+import { stopUnit } from '../../broken-states/fault.ts';
+import { PRIVATE_NETWORKS } from '../lab/rack.ts';
+import { setEnabled } from '../matrix-hosts.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+import { toPcsTarget } from '../pcs-target.ts';
+import { addQDevice, describeDrills } from './drill-suite.ts';
+
+/** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
+const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}\nrm /var/lib/pcsd/known-hosts`;
+
+describeDrills('pcs', async () => {
+  const cluster = await PcsCluster.up();
+  const { lab, nodes, power, qnetd } = cluster;
+  try {
+    const { conf } = await toPcsTarget(cluster);
+    const withLink = conf
+      .replace(/ *cluster_uuid.*\n/, '')
+      .replaceAll(/( *)ring0_addr: [\d.]+\.(\d+)\n/g, `$&$1ring1_addr: ${PRIVATE_NETWORKS.net10}.$2\n`);
+    await cluster.restart(addQDevice(withLink, qnetd));
+    const atBoot = setEnabled('corosync corosync-qdevice pacemaker', true);
+    await Promise.all(nodes.map((host) => host.runOnConsole(`${REMOVE_PCSD}\n${atBoot}`)));
+    await cluster.waitForResources();
+    return { lab, nodes, power, workload: 'app', logId: (name) => name, close: () => cluster.down() };
+  } catch (error) {
+    await cluster.down();
+    throw error;
+  }
+});

@@ -1,0 +1,307 @@
+/** The drills on a real cluster of three nodes with HA, two links and a QDevice. test/README.md describes the environment variables. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, test } from 'node:test';
+import type { Drill, DrillRequest, Fault } from '../../../agent/core/drill/drill.ts';
+import { listRows } from '../../../agent/core/drill/rows.ts';
+import { until } from '../../../agent/os/wait.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import type { HostApp } from '../../../electron/host/app.ts';
+import { appOn, appWith } from '../app-on-host.ts';
+import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
+import type { Host } from '../lab/host.ts';
+import type { PowerSwitch } from '../power-switch.ts';
+import { findDoubleStarts } from '../run-log.ts';
+
+interface DrillRig {
+  readonly lab: HostLab;
+  readonly nodes: readonly Host[];
+  readonly bundleDirectory?: string;
+  /** The node that runs this workload is the victim. */
+  readonly workload: string;
+  /** The name of a workload in the run log. */
+  logId(name: string): string;
+  readonly power: PowerSwitch;
+  close(): Promise<void>;
+}
+
+/** The nodes must start corosync-qdevice, and qnetd must accept clients without TLS. */
+export const addQDevice = (conf: string, qnetd: Host): string =>
+  conf.replace(
+    /provider: corosync_votequorum\n/,
+    `$&  device {\n    model: net\n    votes: 1\n    net {\n      host: ${qnetd.address}\n      algorithm: ffsplit\n      tls: off\n    }\n  }\n`,
+  );
+
+const LEFTOVERS = `nft list tables | grep drill
+systemctl list-units --all --no-legend 'ringmaster-drill*'
+find /etc /run /var/lib /tmp /root -xdev -path /etc/pve -prune -o -name '*drill*' -print
+timeout 10 cibadmin --query --scope constraints 2> /dev/null | grep drill
+exit 0`;
+const LAST_LINES = `journalctl -q -o short-precise --since=-5min | grep -E 'corosync|pacemaker-|ringmaster' | tail -n 120`;
+const LINKS_DOWN = 'corosync-cfgtool -s | grep -c disconnected; exit 0';
+const START_SERVICE = `echo 'use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 8080, Listen => 9); 1 while $s->accept' > /run/listen.pl
+systemd-run --quiet perl /run/listen.pl`;
+const HAS_VOTE = 'corosync-quorumtool -s | grep -qE "^ +0 +[1-9] +Qdevice"';
+
+export function describeDrills(name: string, open: () => Promise<DrillRig>): void {
+  describe(`failure drills on ${name}`, { skip: whyNoHosts() }, () => {
+    let settings: string;
+    let rig: DrillRig;
+    let app: HostApp;
+    let isRefused = false;
+    const startedMs = Date.now();
+    const log = (line: string): void => console.log(`${Math.round((Date.now() - startedMs) / 1000)} s: ${line}`);
+    const find = (): ClusterView | undefined => app.snapshot().clusters.find(({ members }) => members.length === 3);
+    const view = (): ClusterView => find() ?? assert.fail('the app shows no cluster');
+    const last = (): Drill => view().drill?.last ?? assert.fail('the app shows no drill');
+    const onAll = (script: string): Promise<string[]> =>
+      Promise.all(rig.nodes.map(async (host) => (await host.attemptOnConsole(script)).stdout.trim()));
+    const findRun = async (workload: string) =>
+      (await rig.lab.readRuns()).findLast(({ endMs, id }) => id === rig.logId(workload) && endMs === null);
+
+    async function reopen(): Promise<void> {
+      app.close();
+      app = appWith(rig.lab, settings, rig.bundleDirectory);
+      assert.ok(await until(() => find()?.drill !== undefined, 90_000, 200), 'the app has not found the drill');
+    }
+
+    async function findVictim(): Promise<Host> {
+      assert.ok(await until(async () => (await findRun(rig.workload)) !== undefined, 120_000, 500));
+      const run = await findRun(rig.workload);
+      return rig.nodes.find((host) => host.name === run?.node) ?? assert.fail();
+    }
+
+    /** The checks need a moment after a boot or a drill. */
+    async function start(fault: Fault, more: Partial<DrillRequest> = {}): Promise<void> {
+      const request = { fault, guests: null, watch: null, ...more };
+      let problem = '';
+      const hasStarted = async (): Promise<boolean> => {
+        try {
+          const workloads = [rig.workload, ...(view().workloads ?? []).map(({ id }) => id)];
+          await app.api.startDrill(view().id, request, { clusterName: view().name, workloads });
+          return true;
+        } catch (error) {
+          if (problem !== String(error)) log((problem = String(error)));
+          return false;
+        }
+      };
+      // After a lasting refusal, the other drills would only wait for the same.
+      isRefused = !(await until(hasStarted, isRefused ? 0 : 75_000, 3000));
+      assert.ok(!isRefused, problem);
+      log(`started: ${last().plan.title}`);
+    }
+
+    /** `onStep` gets each new sentence on what the drill waits for. */
+    async function finish(killsApp: boolean, onStep?: (drill: Drill) => Promise<unknown>): Promise<Drill> {
+      let seen: string | null = null;
+      const killedAt = new Set<string | null>();
+      const hasEnded = async (): Promise<boolean> => {
+        const drill = find()?.drill?.last;
+        if (drill?.outcome) return true;
+        if (drill === undefined || drill.waitsFor === seen) return false;
+        log((seen = drill.waitsFor) ?? '');
+        await onStep?.(drill);
+        const isFaultMade = drill.waitsFor !== 'Starting the drill.';
+        if (isFaultMade && (killsApp || process.env['DRILLS_KILL']) && !killedAt.has(seen)) await reopen();
+        killedAt.add(seen);
+        return false;
+      };
+      assert.ok(await until(hasEnded, 420_000, 200), `the drill has not ended: ${seen}`);
+      const [drill = assert.fail()] = await app.api.drills(view().id);
+      const rows = listRows(drill).map((row) => `  ${row.title}: ${row.measured} (forecast: ${row.forecast})`);
+      log([JSON.stringify(drill.outcome), ...rows].join('\n'));
+      return drill;
+    }
+
+    async function assertClean(): Promise<void> {
+      assert.deepEqual(await onAll(LEFTOVERS), ['', '', '']);
+      assert.deepEqual(findDoubleStarts(await rig.lab.readRuns()), []);
+    }
+
+    /** The nodes share this machine's clock. */
+    async function assertTimes({ measured: { failure, recovered }, plan }: Drill, failedMs: number): Promise<void> {
+      const runs = await rig.lab.readRuns();
+      assert.ok(failure !== null && recovered.length > 0 && recovered.length === plan.forecast.interrupted.length);
+      const errors = recovered.map(({ atS, name: workload, node }) => {
+        const run = runs.find((own) => own.id === rig.logId(workload) && own.node === node && own.startMs > failedMs);
+        return atS * 1000 - ((run?.startMs ?? NaN) - failedMs);
+      });
+      log(`the report differs from the run log by ${errors.map(Math.round).join(', ')} ms`);
+      assert.ok(errors.every((ms) => Math.abs(ms) <= 2000));
+    }
+
+    async function moveBack({ id }: Drill): Promise<void> {
+      const { operation } = await app.api.moveBackAfterDrill(view().id, id);
+      const read = () => app.snapshot().operations.find((own) => own.id === operation);
+      assert.ok(await until(() => read()?.state !== 'running', 240_000, 500));
+      assert.equal(read()?.error, null);
+      assert.deepEqual(last().away, []);
+    }
+
+    /** Stops the timer that removes the table, so that only the kernel can end the block. */
+    async function expireWithoutApp(isBlocked: () => Promise<boolean>): Promise<void> {
+      assert.ok(await until(() => last().measured.failure !== null, 60_000, 200));
+      const { faultMs, plan } = last();
+      app.close();
+      await onAll('systemctl stop ringmaster-drill.timer');
+      assert.ok(await until(isBlocked, plan.blockS * 1000, 500), 'the block has no effect');
+      assert.ok(await until(async () => !(await isBlocked()), (plan.blockS + 60) * 1000, 500), 'the block stays');
+      assert.ok(Date.now() > (faultMs ?? 0) + (plan.blockS - 5) * 1000, 'the block has ended early');
+      assert.deepEqual(await onAll('nft list table inet ringmaster_drill | grep -c "expires\\|hook input"'), [
+        '1',
+        '1',
+        '1',
+      ]);
+      await reopen();
+      assert.equal((await finish(false)).outcome?.kind, 'passed');
+      await assertClean();
+    }
+
+    const hasLinkDown = async (): Promise<boolean> => (await onAll(LINKS_DOWN)).some((count) => count !== '0');
+
+    const CASES: Readonly<Record<string, readonly [string, () => Promise<void>]>> = {
+      link: [
+        'the block of the active link of one node ends in the kernel',
+        async () => {
+          await start({ kind: 'link', link: 0, node: 'hp2' });
+          await expireWithoutApp(hasLinkDown);
+        },
+      ],
+      qdevice: [
+        'the block of the QDevice ends in the kernel',
+        async () => {
+          await start({ kind: 'qdevice' });
+          await expireWithoutApp(async () => (await onAll(`${HAS_VOTE} || echo no`)).includes('no'));
+        },
+      ],
+      stop: [
+        'Stop ends the block of a whole link at once',
+        async () => {
+          await start({ kind: 'link', link: 1, node: null });
+          assert.ok(await until(async () => (await onAll(LINKS_DOWN)).join() === '2,2,2', 20_000, 300));
+          await app.api.stopDrill(view().id);
+          assert.equal(last().outcome?.kind, 'stopped');
+          await assertClean();
+          assert.ok(await until(async () => !(await hasLinkDown()), 15_000, 300));
+        },
+      ],
+      isolate: [
+        'an isolated node is fenced, although the app is killed after each step',
+        async () => {
+          const victim = await findVictim();
+          const fault = { kind: 'isolate', node: victim.name } as const;
+          await start(fault);
+          const [other = assert.fail()] = rig.nodes.filter((host) => host !== victim);
+          const readLeftMs = `nft list table inet ringmaster_drill | sed -n 's/.* expires \\([0-9a-z]*\\).*/\\1/p' | head -n 1; date +%s%3N`;
+          let failedMs = NaN;
+          const drill = await finish(true, async ({ plan }) => {
+            const [left = '', now] = (await other.attemptOnConsole(readLeftMs)).stdout.trim().split('\n');
+            const part = (unit: string): number => Number(new RegExp(`(\\d+)${unit}(?!s)`).exec(left)?.[1] ?? 0);
+            // The kernel's own countdown tells when the block began.
+            if (now !== undefined)
+              failedMs = Number(now) + part('m') * 60_000 + part('s') * 1000 + part('ms') - plan.blockS * 1000;
+          });
+          assert.equal(drill.outcome?.kind, 'passed');
+          assert.equal(view().drill?.failover?.hasPassed, true);
+          await moveBack(drill);
+          assert.equal((await findRun(rig.workload))?.node, victim.name);
+          await assertClean();
+          const { incidents } = await app.api.incidents(view().id, drill.faultMs ?? 0);
+          const backMs = (drill.faultMs ?? 0) + (drill.measured.steps.at(-1)?.atS ?? 0) * 1000;
+          const during = incidents.filter(
+            ({ begin }) => Date.parse(begin) > (drill.faultMs ?? 0) - 5000 && Date.parse(begin) < backMs,
+          );
+          assert.deepEqual(
+            during.map(({ headline }) => headline),
+            ['Ringmaster ran a failure drill'],
+          );
+          await app.api.checkUp(view().id);
+          assert.ok(view().health.causes.every(({ fault: id }) => id !== 'node-fenced'));
+          await assertTimes(drill, failedMs);
+        },
+      ],
+      power: [
+        'the app measures a power cut, and the outage of a service',
+        async () => {
+          const victim = await findVictim();
+          await victim.runOnConsole(START_SERVICE);
+          await start({ kind: 'power', node: victim.name }, { watch: { address: victim.address, port: 8080 } });
+          const times = { offMs: NaN, onMs: NaN };
+          const drill = await finish(false, async ({ waitsFor }) => {
+            if (waitsFor?.startsWith('Cut the power') === true && victim.isOn) {
+              rig.power.withoutSupply.add(victim);
+              victim.isPowerCutSilent = true;
+              const beforeMs = Date.now();
+              await victim.cutPower();
+              times.offMs = (beforeMs + Date.now()) / 2;
+            } else if (waitsFor?.startsWith(`Power ${victim.name} on`) === true && !victim.isOn) {
+              rig.power.withoutSupply.clear();
+              times.onMs = Date.now();
+              await victim.start();
+              await victim.runOnConsole(START_SERVICE);
+            }
+          });
+          assert.equal(drill.outcome?.kind, 'passed');
+          await assertClean();
+          const outage = drill.outages.find(({ toMs }) => (toMs ?? Infinity) > times.onMs);
+          assert.ok(
+            drill.wasUnattended || Math.abs((outage?.fromMs ?? 0) - times.offMs) < 2000,
+            JSON.stringify([drill.outages, times]),
+          );
+          await assertTimes(drill, times.offMs);
+        },
+      ],
+      'broken-fence': [
+        'a fence device that only passes its monitor fails the drill, and the workloads return',
+        async () => {
+          const { power } = rig;
+          const victim = await findVictim();
+          power.isEnabled = false;
+          await start({ kind: 'isolate', node: victim.name });
+          const { id, outcome } = await finish(false);
+          assert.equal(outcome?.kind, 'failed');
+          assert.deepEqual(outcome.reasons, [`The fencing of ${victim.name} failed.`]);
+          assert.match(outcome.wayOut ?? '', /rejoins and HA starts the workloads again.*fix the fence device/);
+          await assertClean();
+          const isWell = async (): Promise<boolean> =>
+            (await findRun(rig.workload)) !== undefined &&
+            view().members.every(({ state }) => state === 'member') &&
+            view().health.checks.some((check) => check.id === 'workloads' && check.answer === 'yes');
+          assert.ok(await until(isWell, 120_000, 1000), view().health.headline);
+          assert.deepEqual(findDoubleStarts(await rig.lab.readRuns()), []);
+          assert.equal(view().drill?.failover?.hasPassed, false);
+          assert.match(await app.api.drillReport(view().id, id, 'html'), /Failed\.[^]*pacemaker-(fenced|controld)/);
+        },
+      ],
+    };
+
+    before(async () => {
+      settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+      rig = await open();
+      app = await appOn(rig.lab, settings, rig.bundleDirectory);
+      assert.ok(await until(() => find()?.facts.nodes.every(({ hasReported }) => hasReported) === true, 120_000, 500));
+      log('the cluster is ready');
+    });
+    afterEach(async () => {
+      if (find()?.drill?.last.outcome === null) await app.api.stopDrill(view().id);
+    });
+    after(async () => {
+      app?.close();
+      await rig?.close();
+      rmSync(settings, { recursive: true, force: true, maxRetries: 3 });
+    });
+
+    for (const id of process.env['DRILLS']?.split(',') ?? Object.keys(CASES)) {
+      const [title, run] = CASES[id] ?? assert.fail(`there is no drill ${id}`);
+      test(title, () =>
+        run().catch(async (error: unknown) => {
+          log(`${id} has failed: ${error instanceof Error ? error.stack : ''}`);
+          log([JSON.stringify(find()?.drill?.last.measured), ...(await onAll(LAST_LINES))].join('\n\n'));
+          throw error;
+        }),
+      );
+    }
+  });
+}
