@@ -32,7 +32,7 @@ test('the Pacemaker sample has its cabling, a repair, and a forecast for the fai
   const host = cluster.topology.nodes.find(({ resources }) => resources.some((resource) => resource.id === 'app'));
   const { effects } = await api.forecastFailure(id, [host?.nodeId ?? 0], true);
   const app = effects.find(({ name }) => name === 'app');
-  assert.match(app?.reason ?? '', /^It is unknown whether hp\d has ocf:pacemaker:Dummy/);
+  assert.deepEqual([app?.fate, app?.to.length, app?.to.includes(`hp${host?.nodeId}`)], ['moves', 2, false]);
   const both = await api.forecastFailure(id, [1, 2], true);
   assert.deepEqual([both.isQuorate, ...new Set(both.effects.map(({ fate }) => fate))], [false, 'stops']);
 });
