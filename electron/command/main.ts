@@ -1,27 +1,13 @@
 /** The `ringmaster` command without a window. README.md says how to add a subcommand. */
 import { constants } from 'node:os';
-import { Command, CommanderError } from 'commander';
+import { CommanderError } from 'commander';
 import { messageOf } from '../../agent/core/result.ts';
-import { addApplyCommand } from './apply.ts';
-import { addCheckCommand } from './check.ts';
-import { addMayStopCommand } from './may-stop.ts';
 import { EXIT, flushOutput, progress } from './output.ts';
-import { addPlanCommand } from './plan.ts';
-import { addWatchCommand } from './watch/watch.ts';
-
-/** Commander repeats an unknown option with its value, which may be a password. */
-const withoutValue = (text: string): string =>
-  text.replace(/^(error: unknown option '(?:--[^=']*|-[^-']))[^\n]*/, "$1'");
+import { createProgram } from './program.ts';
 
 async function main(): Promise<void> {
-  const program = new Command('ringmaster')
-    .description('Check and change a cluster without a window. Without a command, ringmaster opens the app.')
-    .exitOverride()
-    .configureOutput({ outputError: (text) => progress(withoutValue(text).trimEnd()) });
-  for (const add of [addCheckCommand, addMayStopCommand, addPlanCommand, addApplyCommand, addWatchCommand])
-    add(program);
   try {
-    await program.parseAsync();
+    await createProgram().parseAsync();
   } catch (error) {
     if (!(error instanceof CommanderError)) progress(`ringmaster: ${messageOf(error)}`);
     process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? EXIT.ok : EXIT.unknown;

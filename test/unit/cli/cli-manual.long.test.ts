@@ -17,6 +17,7 @@ import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
 import { isManualPage } from '../../../agent/core/conf/index.ts';
 import { manualParts } from '../../../build/manual-parts.ts';
 import { SCREENS } from '../../../renderer/routing/address.ts';
+import { createProgram } from '../../../electron/command/program.ts';
 import { GUIDES } from '../../e2e/pictures/guides.ts';
 import { spansIn, wrongCommands } from '../project/named-commands.ts';
 
@@ -58,7 +59,7 @@ describe('the manual', () => {
   test('names only commands and options that exist, and so does the README', () => {
     const readme = readFileSync(join(import.meta.dirname, '../../../README.md'), 'utf8');
     for (const [page, top] of [...manual.pages, ['the README', readPage('README.md', readme)] as const])
-      assert.deepEqual(wrongCommands(top, programs), [], page);
+      assert.deepEqual(wrongCommands(top, [...programs, createProgram()]), [], page);
   });
 
   test('a wrong command or option is found', () => {
@@ -119,7 +120,7 @@ describe('the manual', () => {
   test('is on the servers, except the pages about the app itself', () =>
     assert.deepEqual(
       [...sources.keys()].filter((page) => !page.startsWith('guides/') && manual.programsWith(page).length === 0),
-      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
+      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md', 'scripts.md'],
     ));
 
   test('gives --help its examples, notes and exit codes, also those of another page', () => {

@@ -63,6 +63,8 @@ function faultsOf(words: readonly string[], programs: readonly Command[], owners
   const found = commandOf(words, programs);
   if (found === null) return [];
   const { command, rest } = found;
+  // Without a subcommand it opens the window, whose options Commander does not read.
+  if (command.name() === 'ringmaster') return [];
   // agent/cli/run-command.ts answers this for every program.
   if (command.parent === null && rest.join() === '--version') return [];
   const isUnknown = command.commands.length > 0 && /^[a-z]/.test(rest[0] ?? '');
