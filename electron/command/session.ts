@@ -21,7 +21,7 @@ export interface Subject {
 }
 
 /** Once a cluster is known, a host that hangs may use up only this part of the time. */
-const SLOW_HOST_MS = 20_000;
+const SLOW_HOST_SHARE = 0.4;
 const POLL_MS = 25;
 
 export class Session implements Client {
@@ -174,6 +174,7 @@ export class Session implements Client {
   }
 
   async #waitForHosts(): Promise<void> {
+    const slowHostMs = SLOW_HOST_SHARE * this.#options.timeout * 1000;
     let sinceMs = performance.now();
     const isDone = async (): Promise<boolean> => {
       const { clusters, hosts } = this.snapshot();
@@ -187,7 +188,7 @@ export class Session implements Client {
         this.#deadlineMs += sinceMs - askedMs;
         return false;
       }
-      return hosts.every(hasSettled) || this.#leftMs <= 0 || (clusters.length > 0 && askedMs - sinceMs > SLOW_HOST_MS);
+      return hosts.every(hasSettled) || this.#leftMs <= 0 || (clusters.length > 0 && askedMs - sinceMs > slowHostMs);
     };
     await until(isDone, Infinity, POLL_MS);
   }

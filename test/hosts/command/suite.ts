@@ -25,6 +25,9 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
     let conf: string;
     let watch: Started | undefined;
 
+    // On a busy machine, reading the cluster can take longer than the default limit.
+    const start = (...args: string[]): Started => user.start(...args, '--timeout', '150');
+    const run = (...args: string[]): Promise<Ended> => start(...args).ended;
     const onNodes = (script: string): Promise<string[]> => Promise.all(cluster.nodes.map((host) => host.run(script)));
     const writeToken = (token: number): string => user.write('new.conf', setValue(conf, 'totem', 'token', `${token}`));
 
@@ -54,10 +57,10 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
     });
 
     test('check needs the host keys that the cluster does not know, finds the other nodes, and saves no host', async () => {
-      const unknown = await expectExit(3, user.run('check', first));
+      const unknown = await expectExit(3, run('check', first));
       const flags = [...new Set(unknown.stdout.match(/--host-key SHA256:\S{43}/g))];
       assert.equal(flags.length, cluster.knowsKeys ? 1 : 2);
-      const { stderr, stdout } = await expectExit(0, user.run('check', first, ...flags.join(' ').split(' ')));
+      const { stderr, stdout } = await expectExit(0, run('check', first, ...flags.join(' ').split(' ')));
       assert.match(stdout, /^OK - \S+: .* \| nodes_online=3;/);
       assert.equal(stderr, '');
       assert.equal(readFileSync(join(user.settings, 'known_hosts'), 'utf8').trim().split('\n').length, flags.length);
@@ -65,10 +68,10 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
     });
 
     test('may-stop lets one node stop, and not two', async () => {
-      const one = await user.run('may-stop', first);
+      const one = await run('may-stop', first);
       assert.match(one.stdout, /^Yes/, one.all);
       await expectExit(one.stdout.startsWith('Yes, but') ? 1 : 0, Promise.resolve(one));
-      const { stdout } = await expectExit(2, user.run('may-stop', 'hp2', 'hp3', '--target', first));
+      const { stdout } = await expectExit(2, run('may-stop', 'hp2', 'hp3', '--target', first));
       assert.match(stdout, /^No: .*quorum/);
     });
 
@@ -81,8 +84,8 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       const saved = JSON.stringify({ version: 2, hosts: [{ id: 'host-1', host }], marks });
       const settings = user.write('.config/ringmaster/hosts.json', saved);
       try {
-        assert.match((await expectExit(2, user.run('apply', file, '--yes', '--target', first))).stderr, /read-only/);
-        assert.match((await expectExit(0, user.run('plan', file))).stdout, /^\+\s*token: 4000$/m);
+        assert.match((await expectExit(2, run('apply', file, '--yes', '--target', first))).stderr, /read-only/);
+        assert.match((await expectExit(0, run('plan', file))).stdout, /^\+\s*token: 4000$/m);
         assert.equal(readFileSync(settings, 'utf8'), saved);
       } finally {
         rmSync(settings);
@@ -92,20 +95,20 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
 
     test('apply keeps a harmless change although nobody reads its output, and a second one changes nothing', async () => {
       const args = ['apply', writeToken(4000), '--yes', '--target', first];
-      const running = user.start(...args);
+      const running = start(...args);
       running.child.stdout.destroy();
       await expectExit(0, running.ended);
       await assertToken(4000);
       assert.ok(existsSync(join(user.settings, 'commands.jsonl')));
       const files = await onNodes(`cat ${LOCAL_CONF}`);
-      const { stdout } = await expectExit(0, user.run(...args, '--json'));
+      const { stdout } = await expectExit(0, run(...args, '--json'));
       assert.equal((JSON.parse(stdout) as { outcome: string }).outcome, 'unchanged');
       assert.deepEqual(await onNodes(`cat ${LOCAL_CONF}`), files);
     });
 
     for (const signal of ['SIGINT', 'SIGTERM'] as const)
       test(`${signal} during an apply rolls back`, async () => {
-        const running = user.start('apply', writeToken(4500), '--yes', '--target', first);
+        const running = start('apply', writeToken(4500), '--yes', '--target', first);
         const hasFile = (): boolean => readFileSync(cluster.nodes[0].path(LOCAL_CONF), 'utf8').includes('token: 4500');
         const isVerifying = (): boolean => running.output.stderr.includes('Verifying the cluster');
         await until(
@@ -125,7 +128,7 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       const added = addLink(setValue(conf, 'totem', 'token', '4000'), 1, addresses);
       assert.ok(added.ok);
       const file = user.write('link.conf', /linknumber: 0/.test(conf) ? addInterface(added.value, 1, {}) : added.value);
-      const { stderr } = await expectExit(1, user.run('apply', file, '--yes', '--target', first));
+      const { stderr } = await expectExit(1, run('apply', file, '--yes', '--target', first));
       assert.match(stderr, /The change was rolled back\..*[Ll]ink 1/);
       for (const text of await onNodes(`cat ${LOCAL_CONF}`)) assert.doesNotMatch(text, /ring1_addr/);
     });
@@ -141,7 +144,7 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       const services = type === 'pcs' ? 'pacemaker corosync' : 'corosync';
       await cluster.nodes[2].run(`systemctl stop ${services}`);
       await waitForEvent('problem');
-      const checked = await user.run('check', first);
+      const checked = await run('check', first);
       console.log(checked.all);
       assert.match(checked.stdout, /^(WARNING|CRITICAL) - .*hp3.* \| nodes_online=2;/);
       await cluster.nodes[2].run(`systemctl start ${services}`);
