@@ -253,7 +253,7 @@ export async function connectWindow(port: number): Promise<WindowPage> {
       await page.click('#add-host input');
       // The fifth field is for jump hosts.
       for (const [index, text] of [address, String(port), user, key, '', name].entries()) {
-        await page.evaluate(`document.querySelectorAll('#add-host input')[${index}].select()`);
+        await page.evaluate(`document.querySelectorAll('#add-host input:not([type=checkbox])')[${index}].select()`);
         await page.type(text);
       }
       await page.click('button[form="add-host"]');
