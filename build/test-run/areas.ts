@@ -74,10 +74,10 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   members: 'join remove qdevice changes addresses off-nodes',
   witness: 'qdevice',
   guests: 'rolling bridge storage',
-  ha: 'pacemaker gate container changes',
+  ha: 'pacemaker gate container changes drill shutdown',
   health: 'captures security probe network metrics incidents may-stop ceph link-history forecast',
   adopted: 'pacemaker proxmox',
-  app: 'e2e ssh lab web host',
+  app: 'e2e ssh lab web host command',
   installation: 'build updates cli test-run os',
 };
 
