@@ -4,12 +4,12 @@ import { counted } from '../../core/counted.ts';
 import { fitVotes, removeKey, removeNode } from '../../core/conf/index.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../core/engine/engine.ts';
 import { err, ok, type Result } from '../../core/result.ts';
-import { loweredVotes, mayGoOnElsewhere } from '../../core/quorum/absent-votes.ts';
+import { countAfterRemoval } from '../../core/health/forecast/membership.ts';
+import { mayGoOnElsewhere } from '../../core/quorum/absent-votes.ts';
 import { waitingEdits, waitingWarning } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../../core/changes/edit-conf/plan.ts';
 import type { DependentAnswer, WithDependents } from '../../core/changes/dependents/change.ts';
 import { listed, nameOrId, nodeNamed } from '../../core/conf/named-node.ts';
-import { isMajority, majorityOf } from '../../core/quorum/majority.ts';
 
 interface Votes {
   readonly present: number;
@@ -84,7 +84,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   );
   if (!applied.ok) return applied;
   const before = votesOf(status);
-  const after = votesAfter(status, leaving);
+  const after = countAfterRemoval(status, leaving);
   const guests = new Map(nodes.map(({ name }) => [name, known.guestsOf(name)]));
   const waiting = waitingEdits(present, asIfGone(status, leaving).members, known.facts);
   const isContested = mayGoOnElsewhere(status);
@@ -163,15 +163,6 @@ const votesOf = ({ quorum }: EngineStatus): Votes => ({
   expected: quorum.expectedVotes,
   quorum: quorum.quorum,
 });
-
-function votesAfter(status: EngineStatus, leaving: readonly MemberStatus[]): Votes {
-  const rest = status.members.filter((one) => !leaving.includes(one));
-  const present = sum(rest.filter(inRing));
-  const all = sum(rest);
-  const lowered = loweredVotes(status);
-  const expected = isMajority(present, all) || lowered === null ? all : Math.max(lowered, present);
-  return { present, expected, quorum: majorityOf(expected) };
-}
 
 function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes, keepsKey: boolean): string[] {
   const votes = ({ present, expected, quorum }: Votes): string =>

@@ -1,6 +1,7 @@
 /** The first step of the forecast: who keeps quorum after a loss, and who is reset. It needs only the facts that the page has. Pure. */
+import { loweredVotes, type CountedVotes } from '../../quorum/absent-votes.ts';
 import { survivableFailures, type Votes } from '../../quorum/failures.ts';
-import { majorityOf } from '../../quorum/majority.ts';
+import { isMajority, majorityOf } from '../../quorum/majority.ts';
 import { partAfter, type PartLeft } from '../../quorum/part-after.ts';
 import type { ClusterFacts, NodeFacts } from '../cluster/facts.ts';
 
@@ -78,17 +79,35 @@ export function forecastMembership(cluster: ClusterFacts, loss: Loss): Remainder
   };
 }
 
-/** A removal also lowers the expected votes. It counts on no QDevice and no tie-breaker, because it may change their settings. */
+/** The votes once the members `leaving` are removed. It counts on no QDevice and no tie-breaker, because a removal may change their settings. */
+export function countAfterRemoval<Member extends CountedVotes['members'][number]>(
+  before: { readonly members: readonly Member[]; readonly quorum: CountedVotes['quorum'] },
+  leaving: readonly Member[],
+): { readonly present: number; readonly expected: number; readonly quorum: number } {
+  const rest = before.members.filter((member) => !leaving.includes(member));
+  const [all = 0, present = 0] = [rest, rest.filter(({ state }) => state === 'member')].map((members) =>
+    members.reduce((sum, { votes }) => sum + votes, 0),
+  );
+  // Expected votes that somebody has lowered stay so while the remaining members need that.
+  const lowered = loweredVotes(before);
+  const expected = isMajority(present, all) || lowered === null ? all : Math.max(lowered, present);
+  return { present, expected, quorum: majorityOf(expected) };
+}
+
 export function forecastRemoval(
   cluster: ClusterFacts,
   nodeIds: readonly number[],
 ): Remainder & { readonly quorum: Votes } {
   const rest = { ...cluster, nodes: cluster.nodes.filter(({ nodeId }) => !nodeIds.includes(nodeId)) };
-  const [expectedVotes = 0, totalVotes = 0] = [rest.nodes, listMembers(rest)].map((nodes) =>
-    nodes.reduce((sum, { votes }) => sum + votes, 0),
-  );
+  const members = cluster.nodes.map(({ nodeId, state, votes }) => ({
+    nodeId,
+    votes,
+    state: state === 'absent' ? state : ('member' as const),
+  }));
+  const leaving = members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+  const counted = countAfterRemoval({ members, quorum: cluster.quorum }, leaving);
+  const { expected: expectedVotes, present: totalVotes, quorum: needed } = counted;
   const { notStoring } = cluster.quorum;
-  const needed = majorityOf(expectedVotes);
   const votes = { expectedVotes, totalVotes, quorum: needed, quorate: totalVotes >= needed, flags: [] };
   const quorum = { ...votes, ...(notStoring && { notStoring }) };
   return { ...forecastMembership({ ...rest, quorum }, { nodeIds: [] }), quorum };
