@@ -1,10 +1,11 @@
 /** Asks Pacemaker what it would do on all nodes when the standby of one begins, and when it ends. Pure. */
 import { forecastLoss, type Scene } from '../health/forecast/forecast.ts';
 import { shutdownOf } from '../health/forecast/membership.ts';
+import { checkTarget } from '../health/forecast/pacemaker-needs.ts';
 import type { ResourcePrediction } from '../health/forecast/pacemaker.ts';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
 import type { PlannedAction, Transition } from '../health/observation/pacemaker-facts.ts';
-import { LEAVES, STARTS } from '../health/pacemaker/workloads.ts';
+import { GUEST_AGENT, LEAVES, STARTS } from '../health/pacemaker/workloads.ts';
 import { err, messageOf, ok, type Result } from '../result.ts';
 import type { HaEffect, StandbyForecast } from '../rolling/ha-forecast.ts';
 import { listPossibleNodes } from './status.ts';
@@ -108,6 +109,17 @@ function withForecast(effect: HaEffect, predictions: readonly ResourcePrediction
     : { ...effect, doubt: { reason, isAtRisk: blocker.lack.isKnown } };
 }
 
+/** A VM that starts again on its own node, or that returns to it, needs its files too. */
+function withRestartCheck(effect: HaEffect, { pacemaker }: Scene): HaEffect {
+  const { isMachine, kind, obstacle, resource } = effect;
+  const node = /^(starts|restarts)$/.test(kind) ? effect.node : effect.to;
+  const workload = pacemaker?.workloads.find(({ ids }) => ids.includes(resource));
+  if (!isMachine || obstacle !== undefined || node === undefined || !pacemaker || !workload) return effect;
+  const lack = checkTarget(pacemaker, workload, node);
+  const { doubt: _, ...certain } = effect;
+  return lack?.isKnown === true && workload.agent !== GUEST_AGENT ? { ...certain, obstacle: lack.reason } : effect;
+}
+
 /**
  * `names`: our name of each node by its id, because Pacemaker takes the host's where corosync.conf has none. `scene`: the present
  * state, which says what each node has.
@@ -136,13 +148,15 @@ export function readStandbyForecast(
     const effects = [
       ...listEffects([first, transition, between], 'begin', own.name).map((effect) => withForecast(effect, resources)),
       ...listEffects([between, transitionAt(3), last], 'end', own.name),
-    ].map((effect) => ({
-      ...effect,
-      node: ours(effect.node),
-      ...(effect.to !== undefined && { to: ours(effect.to) }),
-      ...(effect.candidates && { candidates: effect.candidates.map(ours) }),
-      ...(isLasting(effect) && { isLasting: true }),
-    }));
+    ]
+      .map((effect) => withRestartCheck(effect, scene))
+      .map((effect) => ({
+        ...effect,
+        node: ours(effect.node),
+        ...(effect.to !== undefined && { to: ours(effect.to) }),
+        ...(effect.candidates && { candidates: effect.candidates.map(ours) }),
+        ...(isLasting(effect) && { isLasting: true }),
+      }));
     return ok({ choices: [], effects });
   } catch (error) {
     return err(messageOf(error));

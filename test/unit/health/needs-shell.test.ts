@@ -64,6 +64,25 @@ test('the devices, definitions and images of resources', () => {
   );
 });
 
+test('the files and bridges of a VM', () => {
+  write(
+    'vm.xml',
+    `<domain><devices><disk><source file='${root}/drbd/disk.raw'/></disk><disk><source\n file="${root}/vm.xml"/></disk>
+    <!-- <source file='/old.iso'/> --><disk><source file='/b.iso' startupPolicy='optional'/></disk>
+    <disk><source dev='/dev/vg/absent'/></disk><interface><source bridge='absent0'/></interface></devices></domain>`,
+  );
+  write(
+    'var/lib/pacemaker/cib/cib.xml',
+    primitive('vm', 'VirtualDomain', { config: `${root}/vm.xml` }) +
+      primitive('files', 'Filesystem', { device: '/dev/null', directory: `${root}/drbd/` }),
+  );
+  assert.deepEqual(readResourceSupport(run(RESOURCE_SUPPORT_SHELL)).named?.['vm']?.sources, [
+    { kind: 'file', state: 'missing', name: `${root}/drbd/disk.raw`, isOnMount: true },
+    { kind: 'file', state: 'present', name: `${root}/vm.xml` },
+    { kind: 'bridge', state: 'missing', name: 'absent0' },
+  ]);
+});
+
 test('the files without which a unit does not start', () => {
   const start = (path: string, key = 'ExecStart'): string =>
     `${key}={ path=${path} ; argv[]=${path} -p secret ; ignore_errors=no ; pid=0 }`;

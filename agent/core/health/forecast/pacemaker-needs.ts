@@ -93,6 +93,30 @@ const NAMED_KINDS: Readonly<Record<string, NamedNeed['kind']>> = {
   podman: 'image',
 };
 
+/** A running VM does not notice that its disc was deleted. A definition on a mount is known only from the node that runs the VM. */
+function checkSources(target: Target, { sources: own }: NamedNeed): Lack | null {
+  const { cluster, name, observation, workload } = target;
+  const [home = ''] = workload.nodes;
+  const atHome = valueOf(cluster.observationOf(home)?.resourceSupport)?.named?.[workload.cibId]?.sources ?? [];
+  const interfaces = valueOf(observation?.resourceSupport)?.network?.interfaces;
+  const makesBridges = cluster.workloads.some(({ agent = '' }) => agent.endsWith(':iface-bridge'));
+  const stateOf = (source: NamedNeed): NamedNeed['state'] => {
+    if (source.kind === 'bridge' && makesBridges) return 'present';
+    if (source.isOnMount && source.state === 'present') return 'present';
+    if (source.isOnMount) return atHome.find((other) => other.name === source.name)?.state ?? 'unread';
+    if (own !== undefined) return source.state;
+    if (source.kind === 'file' || interfaces === undefined) return 'unread';
+    return interfaces.includes(source.name) ? 'present' : 'missing';
+  };
+  const [missing, open] = ['missing', 'unread'].map((state) => (own ?? atHome).find((one) => stateOf(one) === state));
+  const describe = (source: NamedNeed): string => `${source.kind === 'bridge' ? 'the bridge ' : ''}${source.name}`;
+  if (missing === undefined) return open === undefined ? null : unread(open.kind, target, `has ${describe(open)}`);
+  const remedy = {
+    text: `Provide ${describe(missing)} on ${name}, or remove it from the definition of ${workload.id}.`,
+  };
+  return { kind: missing.kind, isKnown: true, reason: `${name} does not have ${describe(missing)}.`, remedy };
+}
+
 function checkNamed(target: Target, agent: string): Lack | null {
   const { name, observation, workload } = target;
   const expected = agent.startsWith('ocf:heartbeat:') ? NAMED_KINDS[agent.slice('ocf:heartbeat:'.length)] : undefined;
@@ -101,7 +125,8 @@ function checkNamed(target: Target, agent: string): Lack | null {
   if (need === undefined || need.state === 'unread')
     return unread(expected, target, `has the ${expected} of ${workload.id}`);
   const { kind } = need;
-  if (need.state === 'present' || ((kind === 'device' || kind === 'definition') && mayBeProvided(target))) return null;
+  if (need.state === 'present' || ((kind === 'device' || kind === 'definition') && mayBeProvided(target)))
+    return kind === 'definition' ? checkSources(target, need) : null;
   const reason = `${name} does not have the ${kind} ${need.name}`;
   if (kind === 'image') return { kind, isKnown: false, reason: `${reason}, and it is unknown whether it can pull it.` };
   const remedy = { text: `Make ${need.name} available on ${name}, or ban ${workload.id} from that node.` };

@@ -16,9 +16,13 @@ export interface InstalledAgent {
 
 /** Something of its node that the parameters of a resource name. */
 export interface NamedNeed {
-  readonly kind: 'device' | 'program' | 'definition' | 'image';
+  readonly kind: 'device' | 'program' | 'definition' | 'image' | 'file' | 'bridge';
   readonly name: string;
   readonly state: 'present' | 'missing' | 'unread';
+  /** The files and bridges that the definition of a VM names. */
+  readonly sources?: readonly NamedNeed[];
+  /** The file is on a file system that Pacemaker mounts, so only the node that has it mounted can see it. */
+  readonly isOnMount?: true;
 }
 
 export interface ResourceSupport {
@@ -26,7 +30,7 @@ export interface ResourceSupport {
   readonly agents: Readonly<Record<string, InstalledAgent>>;
   /** By the id of a file system, a VM, a container or a bundle. One whose parameters could not be read has no entry. */
   readonly named?: Readonly<Record<string, NamedNeed>>;
-  /** Read only where the cluster has a floating address. */
+  /** Read only where the cluster has a floating address or a VM. */
   readonly network?: { readonly interfaces: readonly string[]; readonly subnets: readonly ConnectedSubnet[] };
 }
 

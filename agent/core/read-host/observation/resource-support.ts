@@ -34,9 +34,21 @@ function filesystem(device) {
 /<(docker|podman) / { print id, substr($1, 2), get("image") }
 /<\/primitive>/ {
   if (type == "Filesystem" && "device" in value) print id, filesystem(value["device"])
+  if (type == "Filesystem" && "directory" in value) print id, "mount", value["directory"]
   if (type == "VirtualDomain" && "config" in value) print id, "definition", value["config"]
   if (type ~ /^(docker|podman)$/ && "image" in value) print id, type, value["image"]
 }`;
+
+/** Prints the files and bridges in the definition of a VM. A block device may appear only when another resource has activated it. */
+// shellcheck skip: This is an awk program.
+const LIST_SOURCES = String.raw`BEGIN { RS = "<" }
+/^!--/ { isComment = 1 }
+!isComment && /^source[ \t\n]/ && !/startupPolicy=.optional/ && match($0, /(file|bridge)=("[^"&]*"|\047[^\047&]*\047)/) {
+  pair = substr($0, RSTART, RLENGTH - 1)
+  sub(/=./, " ", pair)
+  print pair
+}
+/-->/ { isComment = 0 }`;
 
 /** The lists of images are read as files, because the programs are slow, and a call of docker starts its daemon. */
 const TEST_NAMED = String.raw`while read -r id kind name; do
@@ -47,6 +59,14 @@ const TEST_NAMED = String.raw`while read -r id kind name; do
       [ "$kind" = docker ] && list=/var/lib/docker/image/overlay2/repositories.json || list=/var/lib/containers/storage/overlay-images/images.json
       kind=image
       grep -qsF -e "\"$name\"" -e "/$name\"" "$list" && state=present || [ -s "$list" ] || state=unread ;;
+    mount) printf "mount %s\n" "$name"; continue ;;
+    definition)
+      [ ! -e "$name" ] || state=present
+      awk ${quote(LIST_SOURCES)} "$name" 2>/dev/null | while read -r part source; do
+        [ "$part" = file ] && path=$source || path=/sys/class/net/$source
+        [ -e "$path" ] && found=present || found=missing
+        printf "source %s %s %s %s\n" "$id" "$part" "$found" "$source"
+      done ;;
     *) [ ! -e "$name" ] || state=present ;;
   esac
   printf "named %s %s %s %s\n" "$id" "$kind" "$state" "$name"
@@ -69,11 +89,11 @@ script() {
   [ ! -f "$1" ] || [ ! -x "$1" ] || state=installed
   echo "script $agent $1 $state $2"
 }
-has_addresses=
+needs_network=
 for agent in $agents; do
   type=\${agent##*:}
   case $agent in
-    *:IPaddr | *:IPaddr2) has_addresses=yes ;;
+    *:IPaddr | *:IPaddr2 | *:VirtualDomain) needs_network=yes ;;
   esac
   case $agent in
     ocf:*) provider=\${agent#ocf:}; script "/usr/lib/ocf/resource.d/\${provider%%:*}/$type" ''; continue ;;
@@ -90,7 +110,7 @@ for agent in $agents; do
   printf '%s\\n' "unit $agent $type $link"
   set -- "$@" "$type"
 done
-if [ -n "$has_addresses" ] && links=$(ip -o link) && routes=$(ip -o -4 route list scope link); then
+if [ -n "$needs_network" ] && links=$(ip -o link) && routes=$(ip -o -4 route list scope link); then
   printf '%s\\n' "$links" | sed -n 's/^[0-9]*: \\([^:@]*\\).*/interface \\1/p' | grep -vE '^interface (veth|tap|vnet)[0-9]'
   { printf '%s\\n' "$routes"; ip -o -6 route list proto kernel 2>/dev/null; } | sed 's/^/route /'
 fi
@@ -157,9 +177,19 @@ export function readResourceSupport(text: string): ResourceSupport {
     else if (!hasScript) agents.delete(agent);
   }
   const interfaces = rowsOf('interface').flat();
+  const mounts = [...head.matchAll(/^mount (.+?)\/*$/gm)].map(([, folder]) => `${folder}/`);
+  const sources = Map.groupBy(head.matchAll(/^source (\S+) (file|bridge) (present|missing) (.+)$/gm), ([, id]) => id);
   const named = [
     ...head.matchAll(/^named (\S+) (device|program|definition|image) (present|missing|unread) (.+)$/gm),
-  ].map(([, id = '', kind, state, name]) => [id, { kind, state, name } as NamedNeed] as const);
+  ].map(([, id = '', kind, state, name]) => {
+    const own = sources.get(id)?.map(([, , part, found, source = '']) => ({
+      kind: part,
+      state: found,
+      name: source,
+      ...(mounts.some((folder) => source.startsWith(folder)) && { isOnMount: true }),
+    }));
+    return [id, { kind, state, name, ...(own && { sources: own }) } as NamedNeed] as const;
+  });
   return {
     agents: Object.fromEntries(agents),
     ...(named.length > 0 && { named: Object.fromEntries(named) }),

@@ -1,8 +1,7 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
 import { counted } from '../../../../agent/core/counted.ts';
-import { describeScene } from '../../../../agent/core/health/forecast/forecast.ts';
+import { describeScene, type Scene } from '../../../../agent/core/health/forecast/forecast.ts';
 import { textOf } from '../../../../agent/core/tool-output/sections.ts';
-import { withMachineObstacles } from '../../../../agent/core/pacemaker/machine-files.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../../agent/core/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok } from '../../../../agent/core/result.ts';
 import { type SeenNode } from '../../../../agent/core/rolling/facts.ts';
@@ -91,19 +90,20 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
     const { members } = fleet.cluster(clusterId);
     const earlier = question.after.flatMap((name) => members.find((one) => one.name === name)?.nodeId ?? []);
     const names = new Map(members.map((one) => [one.nodeId, one.name]));
-    const connected = membersOf(fleet, clusterId);
-    const forecast = await askMembers(connected, standbyForecastScript(nodeId, earlier), (printed) => {
-      const read = readStandbyForecast(printed, nodeId, names, describeScene(assessFacts(fleet.observed(clusterId))));
-      if (!read.ok) throw new Error(read.error);
-      return read.value;
-    });
-    const run = (node: string, script: string): Promise<string> =>
-      askMembers(
-        connected.filter(({ name }) => name === node),
-        script,
-        (printed) => printed,
-      );
-    return ok({ ...forecast, effects: await withMachineObstacles(forecast.effects, [...names.values()], run) });
+    const readScene = (): Scene => describeScene(assessFacts(fleet.observed(clusterId)));
+    // A file of a VM may have been deleted since the last observation. A host that fails here keeps its former answers.
+    if (readScene().pacemaker?.workloads.some(({ isMachine }) => isMachine))
+      await Promise.allSettled(members.flatMap(({ hostId }) => (hostId === null ? [] : fleet.host(hostId).observe())));
+    const forecast = await askMembers(
+      membersOf(fleet, clusterId),
+      standbyForecastScript(nodeId, earlier),
+      (printed) => {
+        const read = readStandbyForecast(printed, nodeId, names, readScene());
+        if (!read.ok) throw new Error(read.error);
+        return read.value;
+      },
+    );
+    return ok(forecast);
   },
 
   // The attribute shows at once, and the run's own gates wait for the resources.
