@@ -85,6 +85,9 @@ const STATES: Readonly<Record<string, (roles: Roles, cluster: PacemakerCluster) 
   'fence-device-disabled': ({ third }, cluster) => third.runOnConsole(setRole(cluster, 'Stopped')),
   // Pacemaker learns of it only at the next monitor.
   'fence-password-changed': (_, cluster) => changePassword(cluster),
+  // The monitor of the device succeeds if it runs on the victim.
+  'fence-login-only-on-victim': ({ other, third }) =>
+    Promise.all([other, third].map((host) => host.runOnConsole(`touch ${WRONG_PASSWORD}`))),
   async 'fence-device-failed'({ third }, cluster) {
     await third.runOnConsole(setRole(cluster, 'Stopped'));
     await waitForRest(cluster, third);

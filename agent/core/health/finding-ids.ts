@@ -35,6 +35,7 @@ export const FAULT_IDS = [
   'failover-banned',
   'failover-fail-count',
   'fence-device-failed',
+  'fence-login-failed',
   'fence-option',
   'fence-race',
   'fencing-disabled',

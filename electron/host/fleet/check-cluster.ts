@@ -48,11 +48,11 @@ export async function checkCluster(
 async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Promise<void> {
   const { members } = fleet.cluster(clusterId);
   const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
-  await withinOr(
-    Promise.allSettled(watchers.map((watcher) => (isFresh ? watcher.inspectRest() : watcher.inspectAll(true)))),
-    MEASURE_MS,
-    [],
-  );
+  const measurements = watchers.flatMap((watcher) => [
+    isFresh ? watcher.inspectRest() : watcher.inspectAll(true),
+    watcher.testFenceDevices(true),
+  ]);
+  await withinOr(Promise.allSettled(measurements), MEASURE_MS, []);
 }
 
 async function examine(

@@ -129,7 +129,7 @@ export class RemoteHost {
   }
 
   /** Runs scripts that change nothing in the session that watches the host. Null without that session. */
-  get watcher(): Pick<HostWatcher, 'ask' | 'exec' | 'inspectAll' | 'inspectRest'> | null {
+  get watcher(): Pick<HostWatcher, 'ask' | 'exec' | 'inspectAll' | 'inspectRest' | 'testFenceDevices'> | null {
     return this.observation === null ? null : this.#watcher;
   }
 

@@ -3,6 +3,7 @@ import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
 import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/read-host/observation/outcomes.ts';
+import { FENCE_LOGINS } from '../../../agent/core/read-host/observation/fence-logins.ts';
 import { pickQuestions, QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
 import {
   readObservation,
@@ -20,6 +21,7 @@ import {
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { toReading, type HostReading } from './host-reading.ts';
+import { FenceTester } from './fence-tester.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';
 
 const MEMBERSHIP_QUESTIONS = pickQuestions('quorum', 'cmap', 'stats');
@@ -52,10 +54,12 @@ export class HostWatcher {
   #next: Contact | null = null;
   #refusedAtMs: readonly number[] = [];
   #isClosed = false;
+  readonly #fenceTester: FenceTester;
 
   constructor(ssh: Pick<SshConnection, 'open' | 'silence'>, events: WatcherEvents) {
     this.#ssh = ssh;
     this.#events = events;
+    this.#fenceTester = new FenceTester(ssh);
   }
 
   /** Reads what may have changed, and what `changes` concern. Rejects when the host does not respond. */
@@ -64,7 +68,15 @@ export class HostWatcher {
     // Only a poll starts the follower, so one that fails at once cannot cause a loop.
     if (reading.observation.engine.state === 'known' && !hasAgent(reading.observation))
       (await this.#open()).followQuorum();
+    this.testFenceDevices(false).catch(() => undefined);
     return reading;
+  }
+
+  /** Logs in to the fence devices that are due, or with `isComplete` to all that this node tests. */
+  async testFenceDevices(isComplete: boolean): Promise<void> {
+    const observation = this.#last?.observation;
+    if (observation === undefined || this.#isClosed) return;
+    if (await this.#fenceTester.test(observation, this.#answers, isComplete)) await this.#schedule(false);
   }
 
   /** Reads everything again that a procedure relies on. No answer is older than this call. */
@@ -141,6 +153,7 @@ export class HostWatcher {
   }: Contact): Promise<HostReading> {
     const last = this.#last;
     const answers = new Map(this.#answers);
+    if (this.#fenceTester.answer !== null) answers.set(FENCE_LOGINS, this.#fenceTester.answer);
     const ask = async (questions: readonly Question[], atMs = Date.now()): Promise<void> => {
       if (questions.length > 0)
         for (const [name, answer] of await this.ask(questions)) answers.set(name, { ...answer, atMs });

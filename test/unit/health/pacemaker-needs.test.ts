@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkTarget } from '../../../agent/core/health/forecast/pacemaker-needs.ts';
 import { formatGuestSupport } from '../../../agent/core/guests/reports/guest-support.ts';
-import { findCoverage } from '../../../agent/core/health/checks/pacemaker-fencing.ts';
+import { findCoverage } from '../../../agent/core/health/checks/fence-coverage.ts';
 import { findPacemaker } from '../../../agent/core/health/cluster/pacemaker.ts';
 import type { GuestSupport } from '../../../agent/core/health/observation/node-needs.ts';
 import { assessAnswers, listFaults, load } from './pacemaker-answers.ts';
@@ -56,6 +56,17 @@ test('a file system needs its device, unless a resource before it may provide th
   const both = [data, { id: 'group', agent: 'ocf:heartbeat:LVM-activate' }];
   const order = '<constraints><rsc_order id="order" first="group" then="data"/></constraints></configuration>';
   assert.equal(check(both, { ...missing, cib: formatCib(both).replace('</configuration>', order) }), 'yes');
+});
+
+test('a VM needs the files and bridges of its definition', () => {
+  const agent = 'ocf:heartbeat:VirtualDomain';
+  const checkVm = (source: string): string =>
+    check([{ id: 'vm', agent }], {
+      'resource-support': `script ${agent} /VirtualDomain installed\nsource vm ${source}\nnamed vm definition present /vm.xml\nunits\n`,
+    });
+  assert.equal(checkVm('file present /a.iso'), 'yes');
+  assert.equal(checkVm('file missing /a.iso'), 'no file: db2 does not have /a.iso.');
+  assert.equal(checkVm('bridge missing br1'), 'no bridge: db2 does not have the bridge br1.');
 });
 
 test('a container without its image may be unable to pull it', () => {

@@ -1,18 +1,15 @@
 /** A part of the fourth check: Pacemaker can fence each node. It also reports the nodes that wait for their fencing now. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
+import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
 import { isOrAre } from '../../counted.ts';
 import { quoteFencing } from '../pacemaker/agent-words.ts';
-import { listLevels } from '../pacemaker/fencing-levels.ts';
-import { ofResources, withId } from '../pacemaker/lookup.ts';
-import { isOptedIn } from '../pacemaker/why-stopped.ts';
 import { isService, withGuestNodes, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import { quote } from '../../shell-word.ts';
 import { withFate, type Finding, type Remedy } from '../finding.ts';
-import { valueOf } from '../observation/observation.ts';
+import { describeBroken, describeGap, findCoverage, isUnconfigured, listFailedTargets } from './fence-coverage.ts';
 import { cleanUp, clusterStep, setProperty } from './pacemaker-fixes.ts';
 import { coverNodes, confirmFencing, SHOW_HISTORY } from './pacemaker-fence-fixes.ts';
 import {
@@ -24,144 +21,6 @@ import {
   quoteFailures,
   SHOW_STATUS,
 } from './pacemaker-words.ts';
-
-export type Coverage =
-  | { readonly kind: 'unknown' | 'disabled' }
-  /** `unsure` has the devices without a host list. Only a login to such a device shows which nodes it fences, and the app does not log in. */
-  | { readonly kind: 'covered'; readonly devices: readonly string[]; readonly unsure: readonly string[] }
-  /** `unusable`: the devices that list the node, and that the fencer does not use. `lacksSbd`: the cluster relies on a watchdog. */
-  | {
-      readonly kind: 'missing';
-      readonly gap: 'device';
-      readonly unusable: readonly string[];
-      readonly lacksSbd: boolean;
-    }
-  /** Each fencing level has a device that cannot fence the node. */
-  | { readonly kind: 'missing'; readonly gap: 'level' }
-  /** The configuration is right. `failed`: these devices do not work now. `offline`: no node that may use them is online. */
-  | { readonly kind: 'missing'; readonly gap: 'failed' | 'offline'; readonly devices: readonly string[] }
-  /** The last attempt to fence the node has failed, and nothing shows that the next one would work. */
-  | { readonly kind: 'missing'; readonly gap: 'attempt' };
-
-type Gap = Extract<Coverage, { kind: 'missing' }>;
-
-const describeBroken = (ids: readonly string[]): string =>
-  `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
-
-/** Returns true if the configuration causes the gap, and false if the present state of a device or node does. */
-export const isUnconfigured = ({ gap }: Gap): boolean => gap === 'device' || gap === 'level';
-
-export function describeGap(coverage: Gap, node: string): string {
-  if (coverage.gap === 'level') return `Each fencing level of ${node} has a device that cannot fence it.`;
-  if (coverage.gap === 'attempt') return `The last attempt to fence ${node} failed.`;
-  if (coverage.gap !== 'device') {
-    const { devices, gap } = coverage;
-    return gap === 'failed'
-      ? `${describeBroken(devices)}.`
-      : `No node that may use ${listed(devices)} to fence ${node} is online.`;
-  }
-  const { lacksSbd, unusable } = coverage;
-  return unusable.length > 0
-    ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or not allowed on any other node.`
-    : `No fence device lists ${node}${lacksSbd ? ', and sbd is not running there' : ''}.`;
-}
-
-/** Returns the peers that may use the device. The fencer still uses a failed device, but not one that is disabled or banned from its node. */
-function listAllowed({ cib, status }: Fencing, id: string, peers: readonly string[]): readonly string[] {
-  const { isWanted = true, parents = [] } = withId(status.resources, [id])[0] ?? {};
-  const ids = [id, ...parents];
-  const banned = ofResources(status.bans, ids).map(({ node }) => node);
-  const scene = { status, constraints: cib?.constraints };
-  return isWanted ? peers.filter((name) => !banned.includes(name) && isOptedIn(scene, ids, name)) : [];
-}
-
-/** A start and a monitor both log in to the device. After a failed start, Pacemaker tries it on the next node. */
-function hasFailedFor({ status }: Fencing, id: string, executors: readonly string[]): boolean {
-  const [device] = withId(status.resources, [id]);
-  if (device === undefined) return false;
-  const failures = ofResources(status.failedActions, [id]);
-  const failedOn = [
-    ...failures.flatMap(({ node, operation }) => (operation === 'start' ? node : [])),
-    ...(device.failedOn ?? []),
-  ];
-  const worksOn = device.state === 'starting' && !device.isClone ? [] : device.nodes;
-  if (worksOn.length === 0) return device.state === 'failed' || failedOn.length > 0;
-  return executors.length > 0 && executors.every((name) => failedOn.includes(name) && !worksOn.includes(name));
-}
-
-/** Returns the nodes that no device has fenced since an attempt failed. On our agent, a manual confirmation also clears the failure. */
-const listFailedTargets = ({ isOurs, status }: Fencing): string[] => [
-  ...(status.unfenced ?? []),
-  ...(isOurs ? [] : (status.confirmedByHand ?? [])),
-];
-
-type Fencing = Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'> & Partial<Pick<PacemakerCluster, 'isOurs'>>;
-
-/** Says whether the other nodes could fence this one now. */
-export function findCoverage(cluster: Fencing, node: string): Coverage {
-  const { cib, status } = cluster;
-  if (cib?.fenceDevices === undefined) return { kind: 'unknown' };
-  if (!cib.options.isFencingEnabled) return { kind: 'disabled' };
-  const container = status.containers?.[node];
-  // Pacemaker fences a guest node by restarting its resource.
-  if (container !== undefined) return { kind: 'covered', devices: [container], unsure: [] };
-  const { fencing } = cib.options;
-  const agentOf = (id: string): string => fencing?.devices.find((device) => device.id === id)?.agent ?? '';
-  // Pacemaker ignores the case of a node's name.
-  const listing = cib.fenceDevices.filter(
-    ({ targets }) => targets.length === 0 || targets.some((target) => target.toLowerCase() === node.toLowerCase()),
-  );
-  const others = status.nodes.filter(({ name, nodeId }) => name !== node && nodeId !== null);
-  const peers = others.map(({ name }) => name);
-  const isUsable = (id: string): boolean =>
-    peers.length === 0
-      ? (withId(status.resources, [id])[0]?.isWanted ?? true)
-      : listAllowed(cluster, id, peers).length > 0;
-  const devices = listing.filter(({ id }) => isUsable(id) && agentOf(id) !== 'fence_watchdog');
-  const watchdogs = cib.fenceDevices.filter(({ id }) => agentOf(id) === 'fence_watchdog');
-  const sbd = cluster.observationOf(node)?.sbd;
-  const runsSbd = sbd === undefined || sbd.state === 'unreadable' ? null : valueOf(sbd)?.runs === true;
-  // An older agent does not report the properties.
-  const usesWatchdog = fencing === undefined ? runsSbd !== false : readWatchdogWait(fencing) !== 0;
-  const hasWatchdog = usesWatchdog && runsSbd !== false && watchdogs.every((device) => listing.includes(device));
-  const usable = [
-    ...devices.map(({ id }) => id),
-    ...(hasWatchdog ? ['watchdog', ...watchdogs.map(({ id }) => id)] : []),
-  ];
-  const levels = listLevels(cib.constraints?.fencingLevels ?? [], node);
-  if (usable.length === 0) {
-    const unusable = listing.flatMap(({ id }) => (isUsable(id) ? [] : id));
-    return {
-      kind: 'missing',
-      gap: 'device',
-      unusable,
-      lacksSbd: unusable.length === 0 && usesWatchdog && runsSbd === false,
-    };
-  }
-  const hasLevel = (ids: readonly string[]): boolean =>
-    levels.length === 0 ? ids.length > 0 : levels.some((level) => level.every((id) => ids.includes(id)));
-  if (devices.length === 0 && runsSbd === null) return { kind: 'unknown' };
-  if (!hasLevel(usable)) return { kind: 'missing', gap: 'level' };
-  const online = others.flatMap(({ name, state }) => (state === 'offline' || state === 'unclean' ? [] : name));
-  const executors = devices.map(({ id }) => ({ id, nodes: listAllowed(cluster, id, online) }));
-  const failed = executors.flatMap(({ id, nodes }) => (hasFailedFor(cluster, id, nodes) ? id : []));
-  // Without any other node, the forecast has no quorum or no target, and says so.
-  const unreached = executors.flatMap(({ id, nodes }) => (online.length > 0 && nodes.length === 0 ? id : []));
-  const working = usable.filter((id) => !failed.includes(id) && !unreached.includes(id));
-  if (!hasLevel(working))
-    return failed.length > 0
-      ? { kind: 'missing', gap: 'failed', devices: failed }
-      : { kind: 'missing', gap: 'offline', devices: unreached };
-  const left = devices.filter(({ id }) => working.includes(id));
-  if (runsSbd === null && !hasLevel(left.map(({ id }) => id))) return { kind: 'unknown' };
-  if (!(hasWatchdog && runsSbd && levels.length === 0) && listFailedTargets(cluster).includes(node))
-    return { kind: 'missing', gap: 'attempt' };
-  return {
-    kind: 'covered',
-    devices: [...left.map(({ id }) => id), ...(runsSbd === true || hasWatchdog ? ['sbd'] : [])],
-    unsure: left.flatMap(({ id, targets }) => (targets.length === 0 ? id : [])),
-  };
-}
 
 /** Returns the change of the fence devices that lets them fence all these nodes, or null if there is none. */
 function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Remedy | null {
@@ -351,6 +210,32 @@ function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
   ];
 }
 
+function findFailedLoginGaps(cluster: PacemakerCluster): Finding[] {
+  const gaps = listFenceTargets(cluster).flatMap((name) => {
+    const coverage = findCoverage(cluster, name);
+    return coverage.kind === 'missing' && coverage.gap === 'login' ? { name, ...coverage } : [];
+  });
+  const [first] = gaps;
+  if (first === undefined) return [];
+  const nodes = gaps.map(({ name }) => cluster.nameOf(name));
+  const isCertain = gaps.every((gap) => gap.isCertain);
+  const distinct = (names: readonly string[]): string[] => [...new Set(names)].toSorted();
+  const [devices, from] = [distinct(gaps.flatMap((gap) => gap.devices)), distinct(gaps.flatMap((gap) => gap.from))];
+  const summary = `Pacemaker ${isCertain ? 'cannot' : 'may be unable to'} fence ${listSome(nodes)}`;
+  return [
+    reportFault(pacemakerFault('fence-login-failed'), {
+      message: `${summary}.`,
+      detail: describeGap({ ...first, devices, from, isCertain }, first.name),
+      summary,
+      nodes,
+      remedy: {
+        text: `Check the address and the password of the device, and that ${listSome(from)} may reach it. Then run the health check, which tests the login again.`,
+        command: `stonith_admin --query ${quote(devices[0] ?? '')}; echo "exit code $?"`,
+      },
+    }),
+  ];
+}
+
 function findPastFailures(cluster: PacemakerCluster): Finding[] {
   const { nameOf, status } = cluster;
   const failed = listFailedTargets(cluster);
@@ -410,6 +295,7 @@ export function checkFencing(cluster: PacemakerCluster): Finding[] {
         ...findUnfenceable(cluster),
         ...findUnreached(cluster),
         ...findBrokenDevices(cluster),
+        ...findFailedLoginGaps(cluster),
         ...findPastFailures(cluster),
       ]
     : [

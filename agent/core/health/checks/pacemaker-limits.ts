@@ -8,7 +8,7 @@ import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, Remedy } from '../finding.ts';
 import { findOrderLoop } from '../pacemaker/order-loops.ts';
 import type { Workload } from '../pacemaker/workloads.ts';
-import { findCoverage } from './pacemaker-fencing.ts';
+import { findCoverage } from './fence-coverage.ts';
 import { clusterStep, deleteConstraint, removeMeta } from './pacemaker-fixes.ts';
 import { idsOf, listSome, listUnprotected, SHOW_SCORES, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 

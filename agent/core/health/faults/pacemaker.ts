@@ -217,6 +217,14 @@ const ENTRIES = {
     fixSummary:
       'Check the address and the password of the device, and that its agent is installed on all nodes. *Repair* then clears the failure.',
   },
+  'fence-login-failed': {
+    ...NO_FENCING,
+    severity: 'warning',
+    explanation:
+      'The nodes that would have to fence a node cannot log in to its fence device. Pacemaker monitors a device from one node only, so it may not have noticed.',
+    fixSummary:
+      'Check the address and the password of the device, and the firewall between it and the named nodes. Then run the health check.',
+  },
   'last-fencing-failed': {
     ...NO_FENCING,
     severity: 'warning',

@@ -1,5 +1,5 @@
 /** Gathers what the scheduler of Pacemaker takes for granted: that fencing succeeds, and that a resource starts on its new node. Pure. */
-import { describeGap, findCoverage } from '../checks/pacemaker-fencing.ts';
+import { describeGap, findCoverage } from '../checks/fence-coverage.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { Remedy } from '../finding.ts';
 import type { Scene } from '../pacemaker/why-stopped.ts';
@@ -49,6 +49,8 @@ function checkFencing(cluster: PacemakerCluster | null, node: string): Lack | nu
     return unknown(`It is unknown whether Pacemaker can fence ${node}.`);
   if (coverage.kind !== 'missing')
     return coverage.kind === 'covered' ? checkPlugs(cluster, coverage.devices, node) : null;
+  if (coverage.gap === 'login' && !coverage.isCertain)
+    return unknown(`It is unknown whether Pacemaker can fence ${node}. ${describeGap(coverage, node)}`);
   const reason = `Pacemaker cannot fence ${node}, so it does not recover the resource. ${describeGap(coverage, node)}`;
   return { isKnown: true, reason };
 }

@@ -17,7 +17,14 @@ import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { GuestSupport, ResourceSupport } from './node-needs.ts';
 import type { Hold } from './hold.ts';
-import type { Constraints, FailureLog, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type {
+  Constraints,
+  FailureLog,
+  FenceLogins,
+  ResourceDetails,
+  SchedulerForecast,
+  StatusDetails,
+} from './pacemaker-facts.ts';
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
 import type { OnDemandValues } from './on-demand.ts';
 import type { OutcomeValues } from './outcomes.ts';
@@ -278,6 +285,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   /** Only a node of our agent has it, and only in a cluster with HA guests. */
   readonly guestSupport?: Fact<GuestSupport>;
   readonly pcsd?: Fact<PcsdStates>;
+  /** Only the app tests them, and only on a few nodes for each device. */
+  readonly fenceLogins?: Fact<FenceLogins>;
   /** It is read only while Pacemaker lists a failure, so it may be older than the status. */
   readonly failureLog?: Fact<FailureLog>;
   /** The recent fencings by Pacemaker that this node has logged. */

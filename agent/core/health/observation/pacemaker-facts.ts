@@ -149,3 +149,10 @@ export interface SchedulerForecast {
   /** The simulated actions after each node's failure. A node has no entry if it runs nothing, or if the simulation ran out of time. */
   readonly losses: Readonly<Record<string, Transition>>;
 }
+
+/** The result of a node's own login to some fence devices, by their ids. `unused`: its fencer does not use the device. */
+export interface FenceLogins {
+  /** Pacemaker's name of the node. */
+  readonly node: string;
+  readonly devices: Readonly<Record<string, 'works' | 'fails' | 'late' | 'unused'>>;
+}

@@ -3,8 +3,8 @@ import type { Assessment } from '../cluster/assess.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/workloads.ts';
-import { describeGap, findCoverage, isUnconfigured, type Coverage } from '../checks/pacemaker-fencing.ts';
-import { readLiveCib } from '../cluster/pacemaker.ts';
+import { describeGap, findCoverage, isUnconfigured, type Coverage } from '../checks/fence-coverage.ts';
+import { findPacemaker, readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { StoppedGroup } from '../presenter/stopped-groups.ts';
 import { listOffGuests, listOffResources } from './switched-off.ts';
@@ -64,6 +64,7 @@ function describeCoverage(coverage: Coverage, node: string): NodeServices['fenci
 function describePacemaker(assessment: Assessment, main: PacemakerStatus, placements: readonly Placement[]): Services {
   const cib = assessment.reporters.flatMap(({ isLive, observation }) => (isLive ? readLiveCib(observation) : []))[0];
   const isOurs = isAgentCluster(assessment.facts);
+  const { observationOf } = findPacemaker(assessment.facts) ?? {};
   const describe = (status: PacemakerStatus, name: string, observation: Observation | null): NodeServices => {
     const { state } = status.nodes.find((node) => node.name === name) ?? {};
     const resources = placements.flatMap(({ id, nodes, promotedOn }): NodeResource | [] => {
@@ -74,10 +75,12 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
       const unmanaged = resource?.isManaged === false && !status.isPaused ? 'unmanaged' : null;
       return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged) };
     });
+    const observe = (node: string): Observation | null =>
+      node === name ? observation : (observationOf?.(node) ?? null);
     return {
       role: null,
       mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,
-      fencing: describeCoverage(findCoverage({ cib, status, isOurs, observationOf: () => observation }, name), name),
+      fencing: describeCoverage(findCoverage({ cib, status, isOurs, observationOf: observe }, name), name),
       resources,
       failures: (status.failedActions ?? []).filter((failure) => failure.node === name),
     };

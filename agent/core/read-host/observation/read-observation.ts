@@ -33,6 +33,7 @@ import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
 import { readAgentGuests } from './agent-guests.ts';
 import { readFailureLog } from './failure-log.ts';
+import { FENCE_LOGINS, readFenceLogins } from './fence-logins.ts';
 import { readFencingLog } from './fencing-log.ts';
 import { readGuestSupport } from '../../guests/reports/guest-support.ts';
 import { readResourceSupport } from './resource-support.ts';
@@ -133,6 +134,7 @@ export function readObservation(
     resourceSupport: read.fact('resource-support', readResourceSupport),
     guestSupport: read.fact('guest-support', readGuestSupport),
     pcsd: read.fact('pcsd', readPcsdStates),
+    ...(answers.has(FENCE_LOGINS) && { fenceLogins: read.fact(FENCE_LOGINS, readFenceLogins) }),
     failureLog: read.fact('failure-log', readFailureLog),
     fencingLog: read.fact('fencing-log', readFencingLog),
     ...readOutcomes(read, previous === null),
