@@ -8,6 +8,8 @@ const ENDINGS = ['power-cut', 'shutdown'] as const;
 export const WHOLE = 'whole';
 /** The victim and one other node are drained, and both are shut down. */
 export const TWO_DRAINED = 'two-drained';
+/** These states make no difference to a power cut. */
+const SHUTDOWN_STATES = [TWO_DRAINED, 'shutdown-lock'];
 const NO_FLAWS = 'none';
 
 export interface Cut {
@@ -56,7 +58,7 @@ export function chooseCuts(seed: number, count: number, { degradedStates, flaws 
     return {
       state,
       flaws: state === WHOLE ? (sets[turn % sets.length] ?? []) : flaws.filter(() => chance.happens(0.1)),
-      ending: state === TWO_DRAINED || index % 5 === 4 ? 'shutdown' : 'power-cut',
+      ending: SHUTDOWN_STATES.includes(state) || index % 5 === 4 ? 'shutdown' : 'power-cut',
       victim: pick(chance, NODES),
     };
   });

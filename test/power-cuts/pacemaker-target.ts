@@ -82,6 +82,7 @@ const STATES: Readonly<Record<string, (roles: Roles, cluster: PacemakerCluster) 
   [TWO_DRAINED]: ({ other, third, victim }) => third.runOnConsole(standby(other, victim)),
   'maintenance-mode': ({ third }) => third.runOnConsole('crm_attribute --name maintenance-mode --update true'),
   'fencing-off': ({ third }) => third.runOnConsole('crm_attribute --name stonith-enabled --update false'),
+  'shutdown-lock': ({ third }) => third.runOnConsole('crm_attribute --name shutdown-lock --update true'),
   'fence-device-disabled': ({ third }, cluster) => third.runOnConsole(setRole(cluster, 'Stopped')),
   // Pacemaker learns of it only at the next monitor.
   'fence-password-changed': (_, cluster) => changePassword(cluster),

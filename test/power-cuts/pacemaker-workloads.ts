@@ -126,6 +126,17 @@ export const FLAWS: Readonly<Record<string, (roles: Roles) => Resources[]>> = {
       return { ...onAll(needy), victim: `${needy}\ntouch ${UNITS}/shop-unset.env` };
     }),
   ],
+  'unit-needs-missing': (roles) =>
+    Object.entries({
+      'shop-user': '[Service]\nUser=no-such-user',
+      'shop-folder': '[Service]\nWorkingDirectory=/srv/no-such-folder',
+      'shop-after': '[Unit]\nRequires=no-such.service',
+    }).map(([unit, lines]) =>
+      service(unit, roles, (install) => ({
+        ...onAll(`${install}\necho '${lines}' >> ${UNITS}/${unit}.service`),
+        victim: install,
+      })),
+    ),
   'unit-enabled': (roles) => [
     service('shop-enabled', roles, (install) =>
       onAll(`${install}\nsystemctl --quiet --no-reload enable shop-enabled.service`),

@@ -73,6 +73,13 @@ export const FLAWS: Readonly<Record<string, (roles: Roles) => Guest>> = {
     onAll: mountShare('private'),
     onVictim: createDisk('/mnt/private', 123),
   }),
+  'storage-read-only': () => ({
+    vmid: 128,
+    line: disk('frozen', 128),
+    storage: share('frozen'),
+    onAll: `${mountShare('frozen')}\nmount -o remount,bind,ro /mnt/frozen`,
+    onVictim: `mount -o remount,bind,rw /mnt/frozen\n${createDisk('/mnt/frozen', 128)}`,
+  }),
   'storage-unmounted': () => ({
     vmid: 124,
     line: disk('archive', 124),
@@ -90,6 +97,12 @@ export const FLAWS_OF_REAL_PROGRAMS: typeof FLAWS = {
     afterStart: String.raw`mkdir -p /etc/pve/mapping /srv/data
 printf 'data\n\tmap node=${victim.name},path=/srv/data\n' > /etc/pve/mapping/directory.cfg
 echo 'virtiofs0: data' >> /etc/pve/local/qemu-server/125.conf`,
+  }),
+  'hook-not-executable': () => ({
+    vmid: 127,
+    line: 'hookscript: local:snippets/hook.sh',
+    onAll: `mkdir -p ${LOCAL}/snippets; echo '#!/bin/sh' > ${LOCAL}/snippets/hook.sh`,
+    onVictim: `chmod +x ${LOCAL}/snippets/hook.sh`,
   }),
   'strict-rule': ({ victim }) => ({
     vmid: 126,

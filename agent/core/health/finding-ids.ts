@@ -53,6 +53,7 @@ export const FAULT_IDS = [
   'ha-lacks',
   'ha-migration-failing',
   'ha-node-renamed',
+  'ha-not-enabled',
   'ha-not-running',
   'ha-paused',
   'ha-stopped',

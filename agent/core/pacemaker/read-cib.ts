@@ -25,7 +25,8 @@ const LOAD_CIB = `{ command -v cibadmin && pidof pacemakerd; } >/dev/null && cib
 /** Prints the CIB of the running Pacemaker, or else the file on the disk. Exits with NO_FILE without one. It may hold passwords. */
 export const READ_CIB = `${LOAD_CIB}\nprintf '%s\\n' "$cib"`;
 
-const FENCING_PROPERTIES = '(stonith-|fencing-)[a-z-]*|no-quorum-policy|priority-fencing-delay|concurrent-fencing';
+const FENCING_PROPERTIES =
+  '(stonith-|fencing-)[a-z-]*|no-quorum-policy|priority-fencing-delay|concurrent-fencing|shutdown-lock(-limit)?';
 const DEVICE_OPTIONS =
   'pcmk_(delay_base|delay_max|reboot_timeout|monitor_retries|action_limit)|action|method|delay|power_timeout';
 const LIMITS = 'placement-strategy|(clone|promoted|master)(-node)?-max|#health[a-zA-Z0-9_-]*';

@@ -1,6 +1,6 @@
 /** Asks Pacemaker what it would do on all nodes when the standby of one begins, and when it ends. Pure. */
 import { forecastLoss, type Scene } from '../health/forecast/forecast.ts';
-import { shutdownOf } from '../health/forecast/membership.ts';
+import { drainOf } from '../health/forecast/membership.ts';
 import { checkTarget } from '../health/forecast/pacemaker-needs.ts';
 import type { ResourcePrediction } from '../health/forecast/pacemaker.ts';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
@@ -144,7 +144,7 @@ export function readStandbyForecast(
       (kind === 'stops' && findIn(last, resource)?.nodes.length === 0) ||
       (kind === 'demotes' && findIn(last, resource)?.promotedOn.length === 0);
     const transition = transitionAt(1);
-    const { resources } = forecastLoss(scene, shutdownOf([nodeId]), { status: first, transition });
+    const { resources } = forecastLoss(scene, drainOf([nodeId]), { status: first, transition });
     const effects = [
       ...listEffects([first, transition, between], 'begin', own.name).map((effect) => withForecast(effect, resources)),
       ...listEffects([between, transitionAt(3), last], 'end', own.name),

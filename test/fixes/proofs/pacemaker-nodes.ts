@@ -51,6 +51,28 @@ const FENCE_DEVICE: PcsProof = {
   restore: (rig) => remove(rig, 'pdu'),
 };
 
+const BLOCK_LOGIN = '/etc/fence-login-refused';
+
+const runHealthCheck = ({ app }: PcsRig): Promise<unknown> => app.api.checkUp(app.snapshot().clusters[0]?.id ?? '');
+
+const FENCE_LOGIN: PcsProof = {
+  faults: ['fence-login-failed'],
+  async provoke(rig) {
+    await runOnAll(rig, `sed -i '1a [ ! -e ${BLOCK_LOGIN} ] || exit 1' /usr/sbin/fence_lab`);
+    await runOnAll(
+      rig,
+      `crm_resource --locate --quiet --resource power | grep -qx "$(uname -n)" || touch ${BLOCK_LOGIN}`,
+    );
+    await runHealthCheck(rig);
+  },
+  proves: 'detection',
+  async byHand(rig) {
+    await runOnAll(rig, `rm -f ${BLOCK_LOGIN}`);
+    await runHealthCheck(rig);
+  },
+  verify: async (rig) => void (await runOnAll(rig, 'stonith_admin --query power')),
+};
+
 const PAST_FAILURE: PcsProof = {
   faults: ['last-fencing-failed'],
   async provoke(rig) {
@@ -228,7 +250,7 @@ ${INSTALL_AGENT}`);
 
 export const PROOFS: readonly (readonly PcsProof[])[] = [
   [FENCING_FAILED],
-  [PAST_FAILURE, HOST_LIST, FENCE_DEVICE, PCSD_STOPPED],
+  [FENCE_LOGIN, PAST_FAILURE, HOST_LIST, FENCE_DEVICE, PCSD_STOPPED],
   [FENCING_DISABLED, PCSD_TOKENS, ORDER_LOOP],
   [PCSD_ADDRESS, EXCLUDED],
   [AWAITING_FENCING],

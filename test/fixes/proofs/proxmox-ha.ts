@@ -25,7 +25,7 @@ const whatIfHp2Failed = async ({ app, on }: ProxmoxRig) =>
   (await app.api.forecastFailure(on.cluster.id, [2], true)).effects[0];
 
 export const DISABLED_SERVICES: PveProof = {
-  faults: ['lrm-dead', 'no-recovery', 'not-enabled'],
+  faults: ['lrm-dead', 'no-recovery', 'ha-not-enabled'],
   provoke: async (rig) => void (await rig.run('hp3', 'systemctl disable --now pve-ha-lrm pve-ha-crm 2>&1')),
   proves: 'fix',
   async byHand(rig) {

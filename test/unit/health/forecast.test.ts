@@ -6,7 +6,7 @@ import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import type { ClusterFacts } from '../../../agent/core/health/cluster/facts.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
 import { forecastGuests } from '../../../agent/core/health/forecast/guests.ts';
-import { forecastMembership, type Loss } from '../../../agent/core/health/forecast/membership.ts';
+import { drainOf, forecastMembership, shutdownOf, type Loss } from '../../../agent/core/health/forecast/membership.ts';
 import { absent, known, unreadable, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
@@ -63,6 +63,17 @@ test('a sound cluster gets a plain yes', () => {
 test('a node that is already down counts, also for the failure of a node that runs nothing', () => {
   for (const nodeId of [1, 2])
     assert.deepEqual(predict(assess(), { nodeIds: [nodeId] }, withoutDb3), ['shop stops', 'web stops']);
+});
+
+test('shutdown-lock keeps the resources of a node that shuts down, unless it is drained first', () => {
+  const resources = [POWER, WEB];
+  const lock = '<nvpair id="lock" name="shutdown-lock" value="true"/></cluster_property_set>';
+  const cib = formatCib(resources).replace('</cluster_property_set>', lock);
+  const scene = describeScene(assessAnswers({ monitor: formatMonitor(resources), cib, scheduler: SCHEDULER }).facts);
+  const { forecast, status } = scene.pacemaker ?? assert.fail();
+  const transition = { ...(forecast?.losses['db1'] ?? assert.fail()), fenced: [] };
+  const fateOf = (loss: Loss) => forecastLoss(scene, loss, { status, transition }).resources[0]?.fate;
+  assert.deepEqual([shutdownOf([1]), drainOf([1]), { nodeIds: [1] }].map(fateOf), ['stops', 'moves', 'moves']);
 });
 
 test('nothing moves while the fence device is broken', () => {

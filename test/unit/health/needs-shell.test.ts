@@ -90,6 +90,8 @@ test('the files without which a unit does not start', () => {
     sound: `${start('/bin/sh')}\nEnvironmentFiles=${root}/none (ignore_errors=yes)\nRootDirectory=`,
     program: start(`${root}/none`),
     settings: `${start('/bin/sh')}\nEnvironmentFiles=${root}/shop.env (ignore_errors=no)`,
+    folder: `WorkingDirectory=${root}/shop\nUser=nobody`,
+    user: 'User=no-such-user',
     prepared: `${start('/bin/sh', 'ExecStartPre')}\n${start(`${root}/none`)}`,
   };
   imitate(
@@ -107,9 +109,25 @@ test('the files without which a unit does not start', () => {
   const printed = run(RESOURCE_SUPPORT_SHELL);
   assert.doesNotMatch(printed, /secret/);
   assert.deepEqual(
-    Object.values(readResourceSupport(printed).agents).map(({ missingFile }) => missingFile),
-    [undefined, `${root}/none`, `${root}/shop.env`, undefined],
+    Object.values(readResourceSupport(printed).agents).map((unit) => unit.missingFile ?? unit.missingUser),
+    [undefined, `${root}/none`, `${root}/shop.env`, `${root}/shop`, 'no-such-user', undefined],
   );
+});
+
+test('a unit needs the services that it requires, unless they are running', () => {
+  write('var/lib/pacemaker/cib/cib.xml', '<primitive id="shop" class="systemd" type="shop"/>\n');
+  const check = (required: string): string | undefined => {
+    const own = 'Requires=system.slice db.service\\nLoadState=loaded';
+    write('bin/systemctl', `#!/bin/sh\ncase $* in *shop*) printf '${own}\\n' ;; *) printf '${required}\\n' ;; esac\n`);
+    return readResourceSupport(run(RESOURCE_SUPPORT_SHELL)).agents['systemd:shop']?.missingUnit;
+  };
+  const broken = `LoadState=loaded\\nExecStart={ path=${root}/none ; argv[]=none ; ignore_errors=no ; pid=0 }`;
+  assert.deepEqual(['LoadState=loaded', 'LoadState=not-found', broken, `${broken}\\nActiveState=active`].map(check), [
+    undefined,
+    'db.service',
+    'db.service',
+    undefined,
+  ]);
 });
 
 test('the replicas, the CPU type and the used memory of HA guests', () => {

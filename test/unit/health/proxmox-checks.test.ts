@@ -275,8 +275,8 @@ describe('an HA guest', () => {
         units: unit('pve-ha-lrm', 'inactive', 'disabled'),
       }),
     );
-    assert.deepEqual(faultsOf(view), ['lrm-dead(no-watchdog-mux no-recovery not-enabled)']);
-    assert.deepEqual(faultsOf(see(on('db3', { units: unit('pve-ha-lrm', 'active', 'disabled') }))), ['not-enabled']);
+    assert.deepEqual(faultsOf(view), ['lrm-dead(no-watchdog-mux no-recovery ha-not-enabled)']);
+    assert.deepEqual(faultsOf(see(on('db3', { units: unit('pve-ha-lrm', 'active', 'disabled') }))), ['ha-not-enabled']);
     assert.match(see(on('db3', { running: 'corosync\npmxcfs' })).health.headline, /db3 cannot be fenced: watchdog-mux/);
   });
 

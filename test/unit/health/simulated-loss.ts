@@ -26,7 +26,13 @@ export function readEffects(printed: string, { isQuorate, isShutdown, lost }: No
       isQuorate,
       isShutdown: isShutdown === true,
     },
-    { constraints: undefined, quorumPolicy: 'stop', checkFencing: () => null, checkTarget: () => null },
+    {
+      constraints: undefined,
+      quorumPolicy: 'stop',
+      shutdownLock: null,
+      checkFencing: () => null,
+      checkTarget: () => null,
+    },
   );
   return resources.map(toEffect);
 }

@@ -70,7 +70,7 @@ describe('the summary of a fix', () => {
   test('offers Repair only if it fixes a recorded case, or a proof runs the steps of the finding', async () => {
     const proofs = await listProofs();
     // The proofs of these do something by hand, and then run the steps.
-    const byHandFirst: readonly FaultId[] = ['host-renamed', 'pmxcfs-gave-up', 'stop-failed'];
+    const byHandFirst: readonly FaultId[] = ['ha-not-enabled', 'host-renamed', 'pmxcfs-gave-up', 'stop-failed'];
     const wrong = CATALOGUE.filter((entry) => {
       if (!offersRepair(entry) || entry.fix === 'repair' || recorded.get(entry)?.some(isRepairable)) return false;
       if (byHandFirst.includes(entry.id)) return false;

@@ -5,15 +5,19 @@ import { valueOf } from '../observation/observation.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import type { Probe } from './answers.ts';
-import { NOT_ENABLED } from './reboot.ts';
+import { HA_NOT_ENABLED, NOT_ENABLED } from './reboot.ts';
 
 /** The unit of Pacemaker starts Corosync, so crmsh enables only that one. */
-const listBootStates = ({ nodes }: Facts) =>
-  nodes.flatMap(({ host, name }) => {
-    if (host?.isLive !== true || !runsPacemaker(host.observation) || !hasSystemd(host.observation)) return [];
-    const { boot } = valueOf(host.observation.units)?.['pacemaker'] ?? {};
-    return boot === undefined || hasAgent(host.observation) ? [] : { name, boot };
+function listBootStates({ nodes }: Facts) {
+  const live = nodes.flatMap(({ host, name }) => (host?.isLive === true ? { name, host: host.observation } : []));
+  // A node on which it is disabled may not run it for that very reason.
+  if (!live.some(({ host }) => runsPacemaker(host))) return [];
+  return live.flatMap(({ host, name }) => {
+    const { corosync, pacemaker } = valueOf(host.units) ?? {};
+    if (pacemaker === undefined || !hasSystemd(host) || hasAgent(host)) return [];
+    return { name, boot: pacemaker.boot, startsCorosync: corosync?.boot === 'enabled' };
   });
+}
 
 export const probePacemakerBoot: Probe = (facts) => {
   const states = listBootStates(facts);
@@ -23,10 +27,11 @@ export const probePacemakerBoot: Probe = (facts) => {
     const message = 'The cluster services are disabled at boot, so an administrator starts them after a reboot.';
     return disabled.length === 0 ? [] : [{ check: 'reboot', answer: 'off', subjects: namesOf(disabled), message }];
   }
+  const fault = disabled.every(({ startsCorosync }) => startsCorosync) ? HA_NOT_ENABLED : NOT_ENABLED;
   return onNodes(disabled, (names) => ({
     message: `Pacemaker does not start at boot on ${names}, although it does on the other nodes.`,
     summary: `Pacemaker is disabled at boot on ${names}`,
     evidence: disabled.map(({ name }) => ({ node: name, text: 'pacemaker.service is disabled.' })),
     remedy: `Run "systemctl enable pacemaker" on ${names}, or disable it on all nodes if you start the cluster by hand.`,
-  })).map((found) => reportFault(NOT_ENABLED, found));
+  })).map((found) => reportFault(fault, found));
 };

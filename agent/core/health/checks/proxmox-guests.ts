@@ -4,7 +4,7 @@ import { isOrAre } from '../../counted.ts';
 import { isMoving } from '../../tool-output/proxmox-ha.ts';
 import type { FailedTask } from '../../tool-output/proxmox-tasks.ts';
 import type { Facts } from '../cluster/facts.ts';
-import { mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
+import { listHeldByMaintenance, mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
 import { predictService, type Obstacle } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import type { Hindrance } from '../cluster/ha-targets.ts';
@@ -15,7 +15,7 @@ import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { retryGuests, restoreConfiguration } from '../faults/proxmox-ha-fixes.ts';
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
-import { allowRecovery, type GroupRemedy } from '../faults/proxmox-recovery-fixes.ts';
+import { adviseOnMaintenance, allowRecovery, type GroupRemedy } from '../faults/proxmox-recovery-fixes.ts';
 import { withFate, type CheckId, type Fate, type Finding, type Remedy } from '../finding.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { answerFor, type Answer, type Probe } from './answers.ts';
@@ -65,12 +65,20 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
       remedy: bringBack(`Start ${node}, or pve-ha-crm on an online node.`),
     });
   if (service.state === 'recovery' && mayChoose(ha, service).length === 0) {
-    const reason = `${node} is fenced, and the HA rules allow none of the online nodes.`;
+    const held = listHeldByMaintenance(ha, service);
+    const reason =
+      held.length === 0
+        ? `${node} is fenced, and the HA rules allow none of the online nodes.`
+        : `${node} is fenced, and each node that could take over is in maintenance mode.`;
+    const advice =
+      held.length === 0
+        ? `Start ${node}, or change the HA rule or group so that it allows an online node.`
+        : `${adviseOnMaintenance(held)} Alternatively, start ${node}.`;
     return down({
       reason,
       isCommon: true,
       cause: () => reason,
-      remedy: bringBack(`Start ${node}, or change the HA rule or group so that it allows an online node.`),
+      remedy: bringBack(advice),
     });
   }
   const { reason = '', fate, to } = predictService(ha, service, [node]);

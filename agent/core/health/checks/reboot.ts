@@ -26,6 +26,15 @@ export const NOT_ENABLED: Fault = {
   fixSummary: '*Repair* enables the service, which does not start or restart it.',
 };
 
+export const HA_NOT_ENABLED: Fault = {
+  ...NOT_ENABLED,
+  id: 'ha-not-enabled',
+  releasedId: 'not-enabled',
+  explanation: 'A node would rejoin the cluster after a reboot, but its HA service does not start at boot.',
+};
+
+const HA_UNITS = ['pacemaker', 'pve-ha-crm', 'pve-ha-lrm', 'watchdog-mux'];
+
 function checkNames(facts: Facts, live: readonly LiveNode[]): Finding[] {
   const addresses = live
     .flatMap(({ observation }) => valueOf(observation.configured)?.members ?? [])
@@ -72,7 +81,7 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   const listMissing = (node: LiveNode): string[] => {
     const conf = valueOf(node.observation.diskConf);
     const hasQDevice = conf !== null && !hasAgent(node.observation) && deviceOf(conf) !== null;
-    const usesHa = hasAgent(node.observation) && runsPacemaker(node.observation);
+    const usesHa = hasAgent(node.observation) && live.some(({ observation }) => runsPacemaker(observation));
     // pacemaker-boot.ts answers for Pacemaker on other clusters.
     const needed = [
       main === null || main === 'pacemaker' ? [] : main,
@@ -90,7 +99,7 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   return live.flatMap((node) => {
     const units = listMissing(node);
     if (units.length === 0) return [];
-    return reportFault(NOT_ENABLED, {
+    return reportFault(units.every((unit) => HA_UNITS.includes(unit)) ? HA_NOT_ENABLED : NOT_ENABLED, {
       message: `${listed(units)} would not start on ${node.name} after a reboot.`,
       nodes: [node.name],
       evidence: units.map((unit) => ({

@@ -4,7 +4,10 @@ import { storageOf, type NodeMeans, type StartNeeds, type StorageNeed } from '..
 
 export type Lack =
   | { readonly kind: 'storage'; readonly storage: StorageNeed }
-  | { readonly kind: 'inactive' | 'bridge' | 'disk' | 'image' | 'file' | 'mapping' | 'cpu'; readonly name: string }
+  | {
+      readonly kind: 'inactive' | 'read-only' | 'bridge' | 'disk' | 'image' | 'file' | 'script' | 'mapping' | 'cpu';
+      readonly name: string;
+    }
   | { readonly kind: 'size' | 'processors' };
 
 function toFileLack(name: string): Lack {
@@ -27,6 +30,12 @@ export function findLack(needs: Partial<StartNeeds>, node: string, means: NodeMe
   if (inactive !== undefined) return { kind: 'inactive', name: inactive.id };
   const file = files.find(({ name }) => means.files?.[name] === false);
   if (file !== undefined) return toFileLack(file.name);
+  const disk = files.find(
+    ({ name }) => toFileLack(name).kind === 'disk' && means.readOnlyStorages?.includes(storageOf(name)),
+  );
+  if (disk !== undefined) return { kind: 'read-only', name: storageOf(disk.name) };
+  const script = files.find(({ name, slot }) => slot === 'hookscript' && means.notExecutable?.includes(name));
+  if (script !== undefined) return { kind: 'script', name: script.name };
   const bridge = bridges.find((name) => means.bridges?.includes(name) === false);
   if (bridge !== undefined) return { kind: 'bridge', name: bridge };
   const mapping = mappings.find((name) => means.mappings?.[name] === 0);
@@ -76,6 +85,8 @@ export function describeLack(lack: Lack): string {
       return describeStorage(lack.storage);
     case 'inactive':
       return `the storage ${lack.name} is not active`;
+    case 'read-only':
+      return `the storage ${lack.name} is mounted read-only`;
     case 'bridge':
       return `the bridge ${lack.name} is missing`;
     case 'disk':
@@ -84,6 +95,8 @@ export function describeLack(lack: Lack): string {
       return `the ISO image ${lack.name} is missing`;
     case 'file':
       return `${lack.name} is missing`;
+    case 'script':
+      return `the hook script ${lack.name} is not executable`;
     case 'mapping':
       return `${nameMapping(lack.name)} has no usable ${lack.name.startsWith('directory:') ? 'path' : 'device'}`;
     case 'cpu':

@@ -96,6 +96,13 @@ export function mayChoose(ha: HaPlacement, service: PlacedService): string[] {
   return online.filter((node) => (ranked.length === 0 || best.includes(node)) && isFree(node));
 }
 
+/** The nodes that HA could choose for the service if their maintenance mode ended. */
+export function listHeldByMaintenance(ha: HaPlacement, service: PlacedService): string[] {
+  const held = ha.nodes.flatMap(({ name, state }) => (state === 'standby' ? name : []));
+  const nodes = ha.nodes.map((node) => (held.includes(node.name) ? { ...node, state: 'online' } : node));
+  return held.length === 0 ? [] : mayChoose({ ...ha, nodes }, service).filter((node) => held.includes(node));
+}
+
 /**
  * Why HA would refuse this migration, or undo it in its next round; null when it would stay. Follows select_service_node and
  * queue_resource_motion in src/PVE/HA/Manager.pm.

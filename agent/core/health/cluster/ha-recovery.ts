@@ -1,7 +1,8 @@
 /** Predicts where the HA manager of Proxmox VE recovers the guests of failed nodes. The status and What if both use it. Pure. */
 import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
 import type { Effect } from '../forecast/effects.ts';
-import { mayChoose, rulesOf, withPartners, type PlacedService } from './ha-placement.ts';
+import { listHeldByMaintenance, mayChoose, rulesOf, withPartners, type PlacedService } from './ha-placement.ts';
 import type { HaScene } from './ha-scene.ts';
 import {
   describeHindered,
@@ -23,6 +24,8 @@ export interface Recovery extends Omit<Effect, 'name'> {
   /** The nodes that HA may choose, and on which the guest does not start. */
   readonly hindered?: readonly Hindered[];
   readonly obstacle?: Obstacle;
+  /** Only their maintenance mode keeps HA from choosing these nodes. */
+  readonly inMaintenance?: readonly string[];
 }
 
 const stops = (reason: string, obstacle?: Obstacle): Recovery => ({
@@ -77,10 +80,11 @@ function predictAlone(
   if (to.length === 0 && rules.length === 0) return stops('No other node is available to HA.');
   if (to.length === 0) {
     const kind = rules.every(({ isGroup }) => isGroup) ? 'group' : 'rule';
-    return stops(
-      `The HA ${kind} ${listed(rules.map(({ id }) => `"${id}"`))} allows none of the remaining nodes.`,
-      kind,
-    );
+    const allows = `The HA ${kind} ${listed(rules.map(({ id }) => `"${id}"`))} allows`;
+    const inMaintenance = listHeldByMaintenance(ha, service);
+    if (inMaintenance.length === 0) return stops(`${allows} none of the remaining nodes.`, kind);
+    const reason = `${allows} ${listed(inMaintenance)}, which ${isOrAre(inMaintenance)} in maintenance mode.`;
+    return { ...stops(reason, kind), inMaintenance };
   }
   const partners = withPartners(ha, service.sid);
   const apart = new Set(rules.flatMap(({ kind, sids }) => (kind === 'apart' ? sids : [])));

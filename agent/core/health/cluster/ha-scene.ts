@@ -89,19 +89,21 @@ function rateLrm(
 
 function describeTarget(host: Observation): HaTarget {
   const status = valueOf(host.nodeStatus);
-  const { files = {}, mappings = {} } = valueOf(host.guestMeans) ?? {};
+  const { files = {}, mappings = {}, notExecutable } = valueOf(host.guestMeans) ?? {};
   // A node that has just booted may have yet to mount its storages and to start its services.
   const isFinal = (has: boolean | null | undefined): has is boolean =>
     has === true || (has === false && !isBooting(host));
   const hasWatchdog = runsDaemon(host, 'watchdog-mux');
   return {
     mappings,
+    ...(notExecutable && { notExecutable }),
     files: isBooting(host) ? Object.fromEntries(Object.entries(files).filter(([, exists]) => exists)) : files,
     ...(isFinal(hasWatchdog) && { hasWatchdog }),
     ...(status !== null && {
       storages: Object.fromEntries(
         status.storages.flatMap(({ id, isActive }) => (isFinal(isActive) ? [[id, isActive]] : [])),
       ),
+      readOnlyStorages: status.storages.flatMap(({ id, isReadOnly }) => (isReadOnly ? id : [])),
       bridges: status.bridges,
       allMemory: status.memory.all,
       freeMemory: status.memory.available,

@@ -93,11 +93,20 @@ export function faultsOf(host: Observation): readonly NodeFinding[] {
     : [];
 }
 
+/** Our agent keeps its own record of a standby, which remains if somebody ends the standby with a tool of Pacemaker. */
+function listStandby({ agent, pacemaker, standby }: Observation): readonly NodeStandby[] {
+  const { dc = null, isPaused = false, nodes = [], resources = [] } = valueOf(pacemaker) ?? {};
+  // A rolling run records the standby before it drains the node, and HA without resources needs none.
+  const isDecided = valueOf(agent)?.underWay === null && dc !== null && !isPaused && resources.length > 0;
+  const online = nodes.flatMap(({ nodeId, state }) => (isDecided && state === 'online' ? nodeId : []));
+  return (valueOf(standby) ?? []).filter(({ nodeId }) => !online.includes(nodeId));
+}
+
 export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonly ListedMember[]): AssessedNode<R>[] {
   const { entries, others, partitions, primary, reporters } = scene;
   const informed = [...listConfirming(scene), primary].map(({ observation }) => observation);
   // An older agent does not report it, and neither does a node whose /etc/pve or Pacemaker is down.
-  const [standbys = []] = informed.flatMap(({ standby }) => (standby.state === 'known' ? [standby.value] : []));
+  const [standbys = []] = informed.flatMap((own) => (own.standby.state === 'known' ? [listStandby(own)] : []));
   const views = informed.flatMap(({ pmxcfs }) =>
     pmxcfs.state === 'known' && pmxcfs.value.offline ? [pmxcfs.value.offline] : [],
   );

@@ -1,7 +1,7 @@
 /** Every fault that the checks and rules know. To add one, put its entry into the file of its subject. */
 import { READ_ONLY } from '../checks/configuration.ts';
 import { MANAGEMENT_FAULTS } from '../checks/management.ts';
-import { NOT_ENABLED } from '../checks/reboot.ts';
+import { HA_NOT_ENABLED, NOT_ENABLED } from '../checks/reboot.ts';
 import { QUORUM_FAULTS } from '../checks/quorum.ts';
 import { HA_FAULTS } from '../checks/ha-faults.ts';
 import type { ChangeEffect, Facts } from '../cluster/facts.ts';
@@ -63,6 +63,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...PROXMOX_HA_FAULTS,
   ...MANAGEMENT_FAULTS,
   NOT_ENABLED,
+  HA_NOT_ENABLED,
   TIMER_STOPPED_FAULT,
   ADDRESS_CHANGE_STUCK,
   ...AGENT_FAULTS,

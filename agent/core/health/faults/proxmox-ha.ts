@@ -44,7 +44,7 @@ export const HA_FROZEN: Fault = {
   ...GAP,
   id: 'ha-frozen',
   isLasting: true,
-  explains: ['guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
+  explains: ['guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled', 'ha-not-enabled'],
   explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
   fixSummary: '*Repair* starts the HA services on the node of these guests, or ends its maintenance mode.',
 };
@@ -55,7 +55,7 @@ export const LRM_DEAD: Fault = {
   releasedId: 'ha-stopped',
   severity: 'error',
   during: ['ha', 'restart'],
-  explains: ['watchdog-stalled', 'guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
+  explains: ['watchdog-stalled', 'guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled', 'ha-not-enabled'],
   explanation:
     'pve-ha-lrm is stopped or silent on an online node. HA still assigns guests to it, which then do not start.',
   fixSummary:

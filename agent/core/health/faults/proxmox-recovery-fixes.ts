@@ -44,6 +44,8 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
       return enableStorage(hindrance.storage, nodes);
     case 'inactive':
       return `Restore the storage on ${names}, where "pvesm status --storage ${hindrance.name}" prints the cause.`;
+    case 'read-only':
+      return `Find out from "dmesg" and /etc/fstab on ${names} why the storage ${hindrance.name} is read-only, and mount it writable again.`;
     case 'bridge':
       return `Create the bridge ${hindrance.name} on ${names}, or connect the guest to a bridge that all nodes have.`;
     case 'disk':
@@ -52,6 +54,8 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
       return `Eject the ISO image, or upload it on ${names}.`;
     case 'file':
       return `Provide ${hindrance.name} on ${names}, or remove it from the guest.`;
+    case 'script':
+      return `Make the script executable on ${names}. "pvesm path ${hindrance.name}" prints its path.`;
     case 'mapping':
       return `Add or correct the entry for ${names} in ${nameMapping(hindrance.name)}, under Datacenter > Resource Mappings or Directory Mappings. No other guest may be using the device.`;
     case 'cpu':
@@ -64,6 +68,9 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
 }
 
 export const adviseOnHindered = (hindered: readonly Hindered[]): string => hindered.map(adviseOn).join(' ');
+
+export const adviseOnMaintenance = (nodes: readonly string[]): string =>
+  `End the maintenance mode of ${nodes.join(' or ')}, for example with "ha-manager crm-command node-maintenance disable ${nodes[0]}".`;
 
 /** Gets the guests that share a finding. */
 export type GroupRemedy = (services: readonly PlacedService[]) => Remedy;
@@ -85,8 +92,9 @@ export function allowRecovery(
   facts: Facts,
   ha: HaScene,
   sid: string,
-  { hindered = [], isAtRisk, obstacle }: Recovery,
+  { hindered = [], inMaintenance, isAtRisk, obstacle }: Recovery,
 ): GroupRemedy | Remedy | string {
+  if (inMaintenance !== undefined) return adviseOnMaintenance(inMaintenance);
   const first = hindered[0]?.hindrance;
   if (first !== undefined) {
     const restrict =

@@ -90,6 +90,7 @@ function askPacemaker({ pacemaker }: Scene, loss: Loss, left: Remainder, simulat
       reset: toNames(left.resets),
       isQuorate: left.quorate,
       isShutdown: loss.isShutdown === true,
+      isDrained: loss.isDrained === true,
     },
     evidence,
   );

@@ -10,6 +10,8 @@ export interface Loss {
   readonly nodeIds: readonly number[];
   /** The nodes shut down cleanly, and tell the others that they leave. */
   readonly isShutdown?: true;
+  /** The nodes go into standby before they shut down. */
+  readonly isDrained?: true;
   /** The ends of links. */
   readonly ports?: readonly { readonly nodeId: number; readonly link: number }[];
   /** The nodes that no longer reach the QDevice. */
@@ -26,6 +28,8 @@ export const shutdownOf = (nodeIds: readonly number[]): Loss => ({
   isShutdown: true,
   counted: { isQuorate: true, cutOff: [] },
 });
+
+export const drainOf = (nodeIds: readonly number[]): Loss => ({ ...shutdownOf(nodeIds), isDrained: true });
 
 export interface Remainder extends PartLeft {
   /** The members that still run, outside of the partition `nodeIds`. */

@@ -1,4 +1,5 @@
 /** Gathers what the scheduler of Pacemaker takes for granted: that fencing succeeds, and that a resource starts on its new node. Pure. */
+import { intervalSecondsOf, isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { describeGap, findCoverage } from '../checks/fence-coverage.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { Remedy } from '../finding.ts';
@@ -18,6 +19,8 @@ export interface Lack {
 export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedProbes'> {
   /** no-quorum-policy; null when it is unknown. */
   readonly quorumPolicy: string | null;
+  /** It keeps the resources of a node that shuts down from starting elsewhere. */
+  readonly shutdownLock: Lack | null;
   checkFencing(node: string): Lack | null;
   /** `arriving`: the workloads that start there at the same time. */
   checkTarget(workload: Workload, node: string, arriving: readonly Workload[]): Lack | null;
@@ -75,6 +78,16 @@ function checkObservedTarget(
   return checkTarget(cluster, observed, node, others);
 }
 
+function readShutdownLock(properties: Readonly<Record<string, string>>): Lack | null {
+  if (!isTrue(properties['shutdown-lock'] ?? '', false)) return null;
+  const limit = properties['shutdown-lock-limit'];
+  const end = intervalSecondsOf(limit) ? `, for up to ${limit}` : '';
+  return {
+    isKnown: true,
+    reason: `The cluster property shutdown-lock keeps resources stopped until their node is back${end}. To move them, put the node into standby first.`,
+  };
+}
+
 /** `cluster`: null when no node with quorum has reported it. */
 export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvidence {
   const properties = cluster?.cib?.options.fencing?.properties;
@@ -82,6 +95,7 @@ export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvide
     constraints: cluster?.cib?.constraints,
     failedProbes: cluster?.forecast?.failedProbes,
     quorumPolicy: properties === undefined ? null : (properties['no-quorum-policy'] ?? 'stop'),
+    shutdownLock: readShutdownLock(properties ?? {}),
     checkFencing: (node) => checkFencing(cluster, node),
     checkTarget: (workload, node, arriving) => checkObservedTarget(cluster, workload, node, arriving),
   };

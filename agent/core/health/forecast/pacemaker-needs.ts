@@ -66,13 +66,16 @@ function checkAgent(target: Target, agent: string): Lack | null {
   if (found === undefined && kind === 'agent' && target.isRemote) return null;
   if (found === undefined) return unread(kind, target, `has ${agent || `the agent of ${target.workload.id}`}`);
   if (found.state !== 'installed') return describeAgent(target, kind, found);
-  if (found.missingFile === undefined || mayBeProvided(target)) return null;
+  const { missingFile, missingUnit, missingUser } = found;
+  const file = missingFile !== undefined && !mayBeProvided(target) ? missingFile : undefined;
+  const missing = (missingUser && `the user ${missingUser}`) ?? (missingUnit && `a usable ${missingUnit}`) ?? file;
+  if (missing === undefined) return null;
   const { name, workload } = target;
-  const remedy = { text: `Provide ${found.missingFile} on ${name}, or ban ${workload.id} from that node.` };
+  const remedy = { text: `Provide ${missing} on ${name}, or ban ${workload.id} from that node.` };
   return {
     kind,
     isKnown: true,
-    reason: `${name} does not have ${found.missingFile}, which ${found.name} needs.`,
+    reason: `${name} does not have ${missing}, which ${found.name} needs.`,
     remedy,
   };
 }

@@ -26,6 +26,7 @@ export interface PacemakerLoss {
   readonly reset: readonly string[];
   readonly isQuorate: boolean;
   readonly isShutdown: boolean;
+  readonly isDrained?: boolean;
 }
 
 /** The step that keeps a resource from being recovered, or that could not be checked. */
@@ -84,6 +85,15 @@ function checkTargets(prediction: ResourcePrediction, spare: readonly string[], 
   return spare.every((node) => check(root, node)?.isKnown === true)
     ? hinder(prediction, 'stops', lack.reason, blocker)
     : hinder(prediction, 'unknown', `${lack.reason} Pacemaker may then try another node.`, blocker);
+}
+
+/** crm_simulate takes a node down without the request for its shutdown, so it ignores shutdown-lock. Clones and bundles get no lock. */
+function checkLock(prediction: ResourcePrediction, lost: readonly string[], lack: Lack | null): ResourcePrediction {
+  const { fate, workload: root } = prediction;
+  const isLockable = !root.isClone && root.containers === undefined && root.purpose !== 'connection';
+  return lack !== null && fate === 'moves' && isLockable && root.nodes.every((node) => lost.includes(node))
+    ? hinder(prediction, 'stops', lack.reason, { kind: 'target', lack, root })
+    : prediction;
 }
 
 /** A resource does not start without those that it is ordered after or colocated with. */
@@ -205,7 +215,10 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     : touched.flatMap((workload) => predict(workload) ?? []);
   const assumed = fencing === null ? transition.fenced : [];
   const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
-  const checked = withTies(predictions, transition, scene, spare).map((own) => checkTargets(own, spare, checkTarget));
+  const lock = isShutdown && !loss.isDrained ? evidence.shutdownLock : null;
+  const checked = withTies(predictions, transition, scene, spare).map((own) =>
+    checkTargets(checkLock(own, failed, lock), spare, checkTarget),
+  );
   const resources = spreadLacks(checked, scene);
   return { resources, basis: `Predicted by crm_simulate.${assumption}${describeTies(resources, transition, spare)}` };
 }

@@ -30,9 +30,12 @@ export interface StartNeeds {
 export interface NodeMeans {
   /** Whether each storage is active. */
   readonly storages?: Readonly<Record<string, boolean>>;
+  readonly readOnlyStorages?: readonly string[];
   readonly bridges?: readonly string[];
   /** Whether each file exists. */
   readonly files?: Readonly<Record<string, boolean>>;
+  /** The snippets that exist, and are not executable. */
+  readonly notExecutable?: readonly string[];
   /** The number of free devices of each mapping. */
   readonly mappings?: Readonly<Record<string, number>>;
   /** Memory and swap, in bytes. */

@@ -32,4 +32,4 @@ export interface Ties {
 }
 
 /** The files and mapped devices of all HA guests, as one node has them. */
-export type GuestMeans = Required<Pick<NodeMeans, 'files' | 'mappings'>>;
+export type GuestMeans = Required<Pick<NodeMeans, 'files' | 'mappings'>> & Pick<NodeMeans, 'notExecutable'>;

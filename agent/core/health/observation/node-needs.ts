@@ -10,8 +10,11 @@ export interface InstalledAgent {
   readonly startsAtBoot?: true;
   /** The unit file, if it is outside of systemd's directories. Only for a unit that starts at boot. */
   readonly linkedFrom?: string;
-  /** A program or an environment file that the unit cannot start without, and that does not exist. */
+  /** A program, an environment file or a directory that the unit cannot start without, and that does not exist. */
   readonly missingFile?: string;
+  readonly missingUser?: string;
+  /** A service that the unit requires, and that cannot start. */
+  readonly missingUnit?: string;
 }
 
 /** Something of its node that the parameters of a resource name. */

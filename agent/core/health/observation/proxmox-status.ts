@@ -6,6 +6,8 @@ export interface StorageStatus {
   readonly isActive?: boolean;
   /** It is shared, and may have the disks of guests. */
   readonly hasSharedDisks: boolean;
+  /** Its directory is mounted read-only. */
+  readonly isReadOnly?: true;
   /** The mount point of /etc/fstab that should hold its directory, but is not mounted. */
   readonly unmounted?: string;
   /** For a shared LVM storage: the IDs of the physical volumes, where LVM has listed them. */

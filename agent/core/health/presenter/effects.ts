@@ -89,7 +89,8 @@ function describeQuorumRisk(found: Finding, cluster: ShownCluster): string {
   );
 }
 
-function describeRebootRisk({ nodes }: Finding, { facts, health }: ShownCluster): string {
+function describeRebootRisk({ fault, nodes }: Finding, { facts, health }: ShownCluster): string {
+  if (fault === 'ha-not-enabled') return `After a reboot, HA could not start workloads on ${listNames(nodes)}.`;
   const online = facts.nodes.flatMap(({ name, state }) => (state !== 'absent' && nodes.includes(name) ? name : []));
   if (online.length === 0 || facts.nodes.length === 1)
     return `${nodes.length === 0 ? 'A node' : listNames(nodes)} may be unable to rejoin the cluster.`;

@@ -57,6 +57,7 @@ while IFS=$tab read -r name path; do
       case $tab$datasets in *"$tab${'$'}{path#zfs:}$tab"*) word=found ;; esac ;;
     *) [ ! -e "$path" ] || word=found ;;
   esac
+  case $word$name in found*:snippets/*) [ -x "$path" ] || echo "plain $name" ;; esac
   echo "$word $name"
 done`;
 
@@ -177,5 +178,6 @@ export function readGuestMeans(text: string): GuestMeans {
     const count = countDevices(text, sections.get(`mapping/${mapping.split(':')[0]}.cfg`) ?? '', mapping, files);
     return count === null ? [] : [[mapping, count] as const];
   });
-  return { files, mappings: Object.fromEntries(mappings) };
+  const notExecutable = text.match(/(?<=^plain ).+$/gm);
+  return { files, mappings: Object.fromEntries(mappings), ...(notExecutable && { notExecutable: [...notExecutable] }) };
 }

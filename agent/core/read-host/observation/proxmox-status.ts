@@ -22,17 +22,27 @@ for path in /sys/class/net/*; do
 done
 set -- /proc/meminfo /proc/cpuinfo /proc/mounts
 for file in /etc/fstab /proc/spl/kstat/zfs/arcstats; do [ ! -e $file ] || set -- "$@" $file; done
-awk 'FILENAME ~ /mounts/ { mounted[$2] = 1; next }
+awk 'FILENAME ~ /mounts/ { mounted[$2] = $4 ~ /^ro(,|$)/ ? "ro" : "rw"; next }
 FILENAME ~ /fstab/ { sub("/+$", "", $2); if ($1 !~ /^#/ && $2 ~ "^/." && $4 !~ /noauto/ && !($2 in mounted)) print "unmounted", $2; next }
 /^(MemTotal|MemAvailable|SwapTotal):/ { print $1, $2 }
 /^(size|c_min) / { print "arc_" $1 ":", $3 }
 /^processor/ { count++ }
 /^flags/ && count == 1
-END { print "processors:", count }' "$@"`;
+END {
+  print "processors:", count
+  for (point in mounted) if (mounted[point] == "ro" && point !~ "^/(dev|proc|run|sys)?(/|$)")
+    for (inner in mounted) if (index(inner "/", point "/") == 1) print "mount", mounted[inner], inner
+}' "$@"`;
 
 /** pvestatd cannot tell an empty mount point from a storage, unless it has the option is_mountpoint. */
 const findUnmounted = ({ abilities, isShared, path }: Storage, unmounted: readonly string[]): string | undefined =>
   isShared && abilities.isSharedByHand ? unmounted.find((point) => `${path}/`.startsWith(`${point}/`)) : undefined;
+
+/** `mounts`: the read-only mounts and all mounts inside them. The innermost decides. */
+const isReadOnly = ({ path }: Storage, mounts: readonly RegExpExecArray[]): boolean =>
+  mounts
+    .filter(([, , point]) => `${path}/`.startsWith(`${point}/`))
+    .toSorted(([a], [b]) => b.length - a.length)[0]?.[1] === 'ro';
 
 export const hasSharedDisks = ({ abilities, content, isShared }: Storage): boolean =>
   isShared &&
@@ -65,6 +75,7 @@ export function readNodeStatus(text: string): NodeStatus {
     return roundS - lastS < MISSED_S || undefined;
   };
   const unmounted = text.match(/(?<=^unmounted ).*/gm) ?? [];
+  const mounts = [...text.matchAll(/^mount (ro|rw) (.+)$/gm)];
   const online = [...text.matchAll(/^\/run\/lvm\/pvs_online\/(\w+):vg:(.+)$/gm)];
   const cpuFlags = /^flags\s*: (.+)$/m.exec(text)?.[1]?.split(' ');
   const storages = readStorages(text.match(/(?<=^storage\.cfg:).*/gm)?.join('\n') ?? '')
@@ -81,6 +92,7 @@ export function readNodeStatus(text: string): NodeStatus {
         hasSharedDisks: hasSharedDisks(storage),
         ...(isActive !== undefined && { isActive }),
         ...(point !== undefined && { unmounted: point }),
+        ...(isReadOnly(storage, mounts) && { isReadOnly: true }),
         ...(physicalVolumes.length > 0 && { physicalVolumes }),
       };
     });

@@ -76,11 +76,31 @@ done`;
 // shellcheck skip: This is a sed program.
 const UNIT_FILES = String.raw`s/^EnvironmentFiles=\(\/[^*?]*\) (ignore_errors=no)$/file \1/p
 s/^ExecStart={ path=\(\/[^;]*\) ; .* ignore_errors=no .*/file \1/p
+s/^WorkingDirectory=\(\/.*\)$/file \1/p
 s/^ExecStartPre=..*/Prepares=yes/
-/^\(EnvironmentFiles\|ExecStart\|file\)/!p`;
-const TEST_FILES = String.raw`while IFS= read -r line; do
-  case $line in "file "*) [ -e "${'$'}{line#file }" ] || printf "Missing=%s\n" "${'$'}{line#file }" ;; *) printf "%s\n" "$line" ;; esac
-done`;
+/^\(EnvironmentFiles\|ExecStart\|WorkingDirectory\|file\)/!p`;
+const UNIT_PROPERTIES =
+  'LoadState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage,WorkingDirectory,StateDirectory,User,DynamicUser';
+
+/** Its arguments are the units. The services that one requires get the same tests, but their own requirements do not. */
+const TEST_UNITS = String.raw`test_units() {
+  more=$1
+  shift
+  systemctl show -p "${UNIT_PROPERTIES}$more" -- "$@" 2>/dev/null | sed -n ${quote(UNIT_FILES)} | while IFS= read -r line; do
+    value=${'$'}{line#*[= ]}
+    case $line in
+      "file "*) [ -e "$value" ] || printf "Missing=%s\n" "$value" ;;
+      User=root | User=[0-9]* | User=) ;;
+      User=*) getent passwd "$value" >/dev/null || [ $? != 2 ] || printf "MissingUser=%s\n" "$value" ;;
+      Requires=* | BindsTo=*)
+        for unit in $value; do
+          case $unit in *.service) test_units ,ActiveState "$unit" | while IFS= read -r own; do printf "requires %s %s\n" "$unit" "$own"; done ;; esac
+        done ;;
+      *) printf "%s\n" "$line" ;;
+    esac
+  done
+}
+test_units ,Requires,BindsTo "$@"`;
 
 /** It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker. */
 export const RESOURCE_SUPPORT_SHELL = `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}
@@ -118,8 +138,7 @@ case $agents in *:Filesystem* | *:VirtualDomain* | *:docker* | *:podman*)
   awk ${quote(LIST_NAMED)} "$file" | timeout -k 1 4 sh -c ${quote(TEST_NAMED)} ;;
 esac
 echo units
-[ $# = 0 ] || systemctl show -p LoadState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage -- "$@" 2>/dev/null |
-  sed -n ${quote(UNIT_FILES)} | timeout -k 1 4 sh -c ${quote(TEST_FILES)}
+[ $# = 0 ] || timeout -k 1 8 sh -c ${quote(TEST_UNITS)} sh "$@"
 exit 0`;
 
 /** systemd loads each unit for the answer, so the interval in seconds grows with their number. */
@@ -132,6 +151,12 @@ const UNIT_STATES: Readonly<Record<string, InstalledAgent['state']>> = {
   masked: 'masked',
 };
 
+function isUsable(name: string, block: string): boolean {
+  if (!/^LoadState=/m.test(block) || /^ActiveState=active$/m.test(block)) return true;
+  const { missingFile, missingUser, state } = readUnit(name, '', block);
+  return state === 'installed' && missingFile === undefined && missingUser === undefined;
+}
+
 function readUnit(name: string, link: string, block: string): InstalledAgent {
   const [load = '', boot = ''] = ['LoadState', 'UnitFileState'].map(
     (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1],
@@ -139,10 +164,20 @@ function readUnit(name: string, link: string, block: string): InstalledAgent {
   const state = UNIT_STATES[load] ?? 'broken';
   if (state !== 'installed') return { state, name };
   // An earlier command or unit may create the file, above all in /run. A root directory gives its path another meaning.
-  const missingFile = /^(Prepares|Root(Directory|Image))=./m.test(block)
+  const missingFile = /^(Prepares|StateDirectory|Root(Directory|Image))=./m.test(block)
     ? undefined
     : /^Missing=(?!(?:\/var)?\/run\/)(.+)$/m.exec(block)?.[1];
-  const unit = { state, name, ...(missingFile !== undefined && { missingFile }) };
+  const user = /^DynamicUser=yes$/m.test(block) ? undefined : /^MissingUser=(.+)$/m.exec(block)?.[1];
+  const [missingUnit] = [
+    ...Map.groupBy(block.matchAll(/^requires (\S+) (.*)$/gm), ([, required = '']) => required),
+  ].flatMap(([required, lines]) => (isUsable(required, lines.map(([, , line]) => line).join('\n')) ? [] : required));
+  const unit = {
+    state,
+    name,
+    ...(missingFile !== undefined && { missingFile }),
+    ...(user !== undefined && { missingUser: user }),
+    ...(missingUnit !== undefined && { missingUnit }),
+  };
   if (boot !== 'enabled') return unit;
   const isLinked = link !== '' && !/^(\/etc|\/run|(\/usr(\/local)?)?\/lib)\/systemd\/system\//.test(link);
   return { ...unit, startsAtBoot: true, ...(isLinked && { linkedFrom: link }) };
@@ -167,7 +202,7 @@ export function readResourceSupport(text: string): ResourceSupport {
     ]),
   );
   // systemctl answers in the order of its arguments, and ends at the first one that it rejects.
-  const blocks = shown.split(/\n\n+/).filter((block) => block.includes('LoadState='));
+  const blocks = shown.split(/\n\n+/).filter((block) => /^LoadState=/m.test(block));
   for (const [index, [agent = '', name = '', ...link]] of rowsOf('unit').entries()) {
     const block = blocks[index];
     const unit = block === undefined ? undefined : readUnit(name, link.join(' '), block);

@@ -2,7 +2,7 @@
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { formatTargets, type Effect } from '../../../../../agent/core/health/forecast/effects.ts';
 import { forecastLoss, type Scene } from '../../../../../agent/core/health/forecast/forecast.ts';
-import { shutdownOf } from '../../../../../agent/core/health/forecast/membership.ts';
+import { drainOf } from '../../../../../agent/core/health/forecast/membership.ts';
 import type { ResourcePrediction } from '../../../../../agent/core/health/forecast/pacemaker.ts';
 import { readSimulation, simulationScript } from '../../../../../agent/core/pacemaker/simulation.ts';
 import type { Check, Confirmation } from '../../../api.ts';
@@ -87,7 +87,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[], s
   const { statusAt, transitionAt } = readSimulation(output);
   const present = statusAt(0);
   const simulation = { status: statusAt(1), transition: transitionAt(2) };
-  const loss = shutdownOf(leaving.map(({ nodeId }) => nodeId));
+  const loss = drainOf(leaving.map(({ nodeId }) => nodeId));
   const predictions = forecastLoss(scene, loss, simulation).resources.filter((own) => own.unmanaged === undefined);
   const idsOf = (wanted: Effect['fate']): string[] =>
     predictions.flatMap(({ fate, workload }) =>
