@@ -61,7 +61,7 @@ export async function openAgentRig(): Promise<AgentRig> {
     await installOnHosts(lab, lab.hosts, true);
     const linksOf = (host: Host): string =>
       LINKS.map(({ network }, link) => `--link${link} ${network}.${host.number}`).join(' ');
-    await first.run(`pvecm create lab ${linksOf(first)}`);
+    await first.run(`pvecm create lab --rrp_mode passive ${linksOf(first)}`);
     await first.run(waitFor('echo kept > /etc/pve/first-file', 30));
     for (const host of [second, third]) {
       const ownKeys = await first.run('cat /root/.ssh/authorized_keys');

@@ -173,8 +173,8 @@ async function check(node: Node, request: CreateRequest, say: Say): Promise<stri
 }
 
 /**
- * The bundled engine gets the two rings of the Proxmox VE manual, which can be edited as that manual says. More links, and
- * priorities, exist with the transport knet only.
+ * A new cluster uses knet, because only knet has link priorities and more than two links. The bundled engine uses the two rings of
+ * Corosync 2 only when `--rrp_mode` asks for them.
  */
 function firstConf(
   { clusterName, engine, linkMode }: CreateRequest,
@@ -185,10 +185,8 @@ function firstConf(
   if (linkMode !== null && links.length === 1) {
     throw new Error(`a link mode requires two links: specify a second address, or omit the mode ${linkMode}`);
   }
-  if (engine === BUNDLED && links.every(({ link, priority }) => link <= 1 && priority === null)) {
-    const extraTotem = links.length === 1 ? {} : { rrp_mode: linkMode ?? 'passive' };
-    return newConf({ ...common, transport: 'udpu', extraTotem });
-  }
+  if (engine === BUNDLED && linkMode !== null && links.every(({ link, priority }) => link <= 1 && priority === null))
+    return newConf({ ...common, transport: 'udpu', extraTotem: { rrp_mode: linkMode } });
   const priorities = new Map(links.flatMap(({ link, priority }) => (priority === null ? [] : [[link, priority]])));
   return newConf({ ...common, transport: 'knet', linkMode: linkMode ?? 'passive', priorities });
 }

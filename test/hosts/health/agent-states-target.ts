@@ -36,7 +36,9 @@ async function createCluster(type: AgentType, lab: HostLab, nodes: readonly [Hos
   const runOnAll = (script: string) => Promise.all(nodes.map((host) => host.runOnConsole(script)));
   const linksOf = (host: Host): string =>
     LINKS.map(({ network }, link) => `--link${link} ${network}.${host.number}`).join(' ');
-  await first.run(`pvecm create ${CLUSTER_NAMES[type]} --engine ${type.replace('agent-', '')} ${linksOf(first)}`);
+  // The bundled engine gets the two rings of older releases, as in the file of formatConf.
+  const options = `--engine ${type.replace('agent-', '')} --rrp_mode passive ${linksOf(first)}`;
+  await first.run(`pvecm create ${CLUSTER_NAMES[type]} ${options}`);
   for (const host of others) {
     await lab.allowLogin(host, first);
     await host.run(`pvecm add ${first.address} ${linksOf(host)}`);

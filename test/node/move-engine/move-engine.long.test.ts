@@ -22,7 +22,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
 
   test('with --dry-run says what it would do, and does nothing', () => {
     const out = lab.run('pve2', 'pvecm move-engine corosync --dry-run');
-    assert.match(out, /transport changes from udpu to knet: Corosync supports encryption only with knet/);
+    assert.doesNotMatch(out, /transport changes/);
     assert.match(
       out,
       /Writes to \/etc\/pve pause for about 4 s; the file system stays mounted and can be read\.\n[^]*Not affected: Guests, HA/,

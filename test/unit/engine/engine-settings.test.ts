@@ -81,6 +81,11 @@ describe('transport and links', () => {
     );
   });
 
+  test('knet ignores rrp_mode, as in Corosync 3', () => {
+    const { linkMode, links } = read({ links: 2, totem: ['transport: knet', 'rrp_mode: active'] });
+    assert.deepEqual([linkMode, links.length], ['passive', 2]);
+  });
+
   test('rrp_mode passive takes two rings in turn, active takes both', () => {
     const rings = (mode: string) => read({ links: 2, totem: ['transport: udpu', `rrp_mode: ${mode}`] });
     assert.equal(rings('passive').linkMode, 'rr');
@@ -206,13 +211,6 @@ describe('refused, with the reason', () => {
 
   test('a third ring', () => {
     assert.match(refusal({ links: 3, totem: ['transport: udp', 'rrp_mode: active'] }), /rings 0 and 1/);
-  });
-
-  test('rrp_mode with knet', () => {
-    assert.match(
-      refusal({ links: 2, totem: ['transport: knet', 'rrp_mode: passive'] }),
-      /udp or udpu transport, not knet/,
-    );
   });
 
   test('a ping timeout that is too short for any answer', () => {

@@ -4,7 +4,12 @@ import { describe, test } from 'node:test';
 import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import { requestRollback, untilRolledBack } from '../../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
-import { setConfigVersion, withDevice } from '../../../agent/core/conf/index.ts';
+import { diagnose, isOldDialect, parse, setConfigVersion, withDevice } from '../../../agent/core/conf/index.ts';
+import { withLink, withoutLink } from '../../../agent/core/conf/link-edits.ts';
+import { readLinkPolicy } from '../../../agent/core/conf/link-policy.ts';
+import { linksOf } from '../../../agent/core/conf/model.ts';
+import { engineSettings } from '../../../agent/core/engine/settings.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { addNodeToCluster, undoAddNode } from '../../../agent/changes/join/add-node.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { installConf } from '../../../agent/changes/edit-conf/install-conf.ts';
@@ -46,7 +51,7 @@ describe('creating a cluster', () => {
     await createCluster(node.ports, create, watcher);
     const conf = modelOf(node.conf ?? '');
     assert.equal(conf.totem.clusterName, 'lab');
-    assert.equal(conf.totem.transport, 'udpu');
+    assert.equal(conf.totem.transport, 'knet');
     assert.equal(conf.totem.secauth, 'on');
     assert.equal(node.authkey, 'a2V5');
     assert.deepEqual(conf.nodelist, [
@@ -74,6 +79,34 @@ describe('creating a cluster', () => {
     assert.deepEqual([...(node.tree?.keys() ?? [])].sort(), ['corosync.conf', 'ringmaster/tasks/pve1.json']);
   });
 
+  test('a second link raises no warning, and can be preferred and removed', async () => {
+    const node = memoryNode('pve1');
+    await createCluster(node.ports, create, stepWatcher());
+    const unwrap = (made: Result<string, string>): string => (made.ok ? made.value : assert.fail(made.error));
+    const text = unwrap(withLink(node.conf ?? '', 1, new Map([[1, '10.10.20.1']])));
+    const rulesOf = (conf: string): string[] => diagnose(conf, { dialect: 'bundled' }).map(({ rule }) => rule);
+    assert.deepEqual(rulesOf(text), rulesOf(node.conf ?? ''));
+    assert.equal(isOldDialect(text), false);
+    assert.equal(readLinkPolicy(parse(text), 'bundled').mode, 'priority');
+    for (const link of [0, 1]) assert.deepEqual(linksOf(unwrap(withoutLink(text, link, 'bundled'))), [1 - link]);
+  });
+
+  test('the second ring of the Proxmox VE chapter becomes a second link, with a warning about rrp_mode', async () => {
+    const node = memoryNode('pve1');
+    await createCluster(node.ports, create, stepWatcher());
+    const text = (node.conf ?? '')
+      .replace('linknumber: 0', 'bindnetaddr: 10.0.0.1\nringnumber: 0')
+      .replace('ring0_addr: 10.0.0.1', '$&\nring1_addr: 10.10.20.1')
+      .replace('secauth: on', 'interface {\nbindnetaddr: 10.10.20.1\nringnumber: 1\n}\nrrp_mode: passive\n$&');
+    const problems = diagnose(text, { dialect: 'bundled' }).filter(({ severity }) => severity !== 'info');
+    assert.deepEqual(
+      problems.map(({ rule, severity }) => `${severity} ${rule}`),
+      ['warning rrp-ignored'],
+    );
+    const settings = engineSettings(text);
+    assert.deepEqual(settings.ok && settings.value.links.map(({ port }) => port), [5405, 5406]);
+  });
+
   test('on Corosync makes a key and uses the transport knet', async () => {
     const node = memoryNode('pve1');
     await createCluster(node.ports, { ...create, engine: 'corosync' }, stepWatcher());
@@ -83,16 +116,17 @@ describe('creating a cluster', () => {
     assert.deepEqual([totem.transport, totem.secauth], ['knet', 'on']);
   });
 
-  for (const [engine, priority, expected] of [
-    ['totem', null, /transport: udpu[^]*rrp_mode: passive/],
-    ['totem', 20, /knet_link_priority: 20[^]*link_mode: passive[^]*transport: knet/],
-    ['corosync', null, /link_mode: passive[^]*transport: knet/],
+  for (const [engine, priority, linkMode, expected] of [
+    ['totem', null, null, /link_mode: passive[^]*transport: knet/],
+    ['totem', null, 'passive', /transport: udpu[^]*rrp_mode: passive/],
+    ['totem', 20, null, /knet_link_priority: 20[^]*link_mode: passive[^]*transport: knet/],
+    ['corosync', null, null, /link_mode: passive[^]*transport: knet/],
   ] as const) {
-    test(`with two links on ${engine}${priority === null ? '' : ' and a priority'} has both networks in its file`, async () => {
+    test(`with two links on ${engine}${priority === null ? '' : ' and a priority'}${linkMode === null ? '' : ' and a mode'} has both networks in its file`, async () => {
       const node = memoryNode('pve1');
       node.owns.push('10.10.20.1');
       const links = at('10.0.0.1', '10.10.20.1').map((one) => ({ ...one, priority }));
-      await createCluster(node.ports, { ...create, engine, links }, stepWatcher());
+      await createCluster(node.ports, { ...create, engine, links, linkMode }, stepWatcher());
       assert.match(node.conf ?? '', /ring0_addr: 10\.0\.0\.1\n +ring1_addr: 10\.10\.20\.1\n/);
       assert.match(node.conf ?? '', expected);
     });

@@ -23,16 +23,7 @@ const LONG_TOKEN = 20_000;
 export function checkBundled({ document }: Subject, transport: string, report: Report): void {
   const conf = model(document);
   const at = (name: string): Range => placeOfKey(document, 'totem', name);
-  if (transport === 'knet') {
-    if (conf.totem.rrpMode === 'passive' || conf.totem.rrpMode === 'active') {
-      report.error({
-        rule: 'rrp-with-knet',
-        at: at('rrp_mode'),
-        message: `rrp_mode ${conf.totem.rrpMode} needs the udp or udpu transport, not knet.`,
-        why: 'With knet, link_mode controls how multiple links are used.',
-      });
-    }
-  } else checkRings(conf, transport, document, report);
+  if (transport !== 'knet') checkRings(conf, transport, document, report);
   const { netmtu } = conf.totem;
   if (netmtu !== null && (netmtu < MIN_NETMTU || netmtu > MAX_NETMTU)) {
     report.error({

@@ -13,12 +13,15 @@ export function checkTotem(subject: Subject, report: Report): void {
   const transport = transportOf(subject);
   checkEncryption(subject, transport, report);
   const rrpMode = entryAt(document, 'totem', 'rrp_mode');
-  if (rrpMode !== null && dialect === 'corosync3') {
+  if (rrpMode !== null && (dialect === 'corosync3' || (dialect === 'bundled' && transport === 'knet'))) {
+    const isBundled = dialect === 'bundled';
     (rrpMode.value === 'none' ? report.info : report.warn)({
       rule: 'rrp-ignored',
       at: placeOfKey(document, 'totem', 'rrp_mode'),
-      message: 'Corosync 3 ignores rrp_mode.',
-      why: 'Corosync 3 provides redundancy through multiple knet links instead.',
+      message: `${isBundled ? 'The knet transport' : 'Corosync 3'} ignores rrp_mode.`,
+      why: isBundled
+        ? 'With knet, link_mode controls how multiple links are used.'
+        : 'Corosync 3 provides redundancy through multiple knet links instead.',
       fix: removingLine(rrpMode),
     });
   }

@@ -219,7 +219,7 @@ function describeChapter(engine: EngineKind): void {
       await together(hp1, hp2);
       const conf = await types(hp2, 'cat /etc/corosync/corosync.conf');
       assert.match(conf, /ring0_addr: 10\.10\.10\.2\n +ring1_addr: 10\.10\.20\.2/);
-      assert.match(conf, engine === 'corosync' ? /link_mode: passive/ : /rrp_mode: passive/);
+      assert.match(conf, /link_mode: passive/);
     });
 
     test('Remove a Cluster Node', async () => {
