@@ -88,7 +88,7 @@ function fileEntries(place: GuestPlace, { kind, node, vmid }: GuestView): MenuEn
   const rest = `nodes/${node}/${kind === 'vm' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
   const run = (): void => goTo({ screen: 'files', rest, cluster: place.id });
   const file: Item = { kind: 'item', text: 'Show configuration file', icon: FileText, run };
-  return [...(place.isHost ? [] : [file]), copyAddressEntry(addressIn(place, vmid))];
+  return [...(place.capabilities.shareFiles ? [file] : []), copyAddressEntry(addressIn(place, vmid))];
 }
 
 export function guestEntries(place: GuestPlace, guests: readonly GuestView[]): MenuEntry[] {

@@ -5,7 +5,7 @@ import type { Target } from '../routing/route.ts';
 export interface GuestPlace extends Pick<ClusterView, 'id' | 'members' | 'name' | 'writability'> {
   readonly capabilities: Pick<
     Capabilities,
-    'editGuests' | 'firewall' | 'keepsHaFailures' | 'listGuestsByNode' | 'realMachines'
+    'editGuests' | 'firewall' | 'keepsHaFailures' | 'listGuestsByNode' | 'realMachines' | 'shareFiles'
   >;
   /** A host has no HA, no migration, and no pages Files and Firewall. */
   readonly isHost?: boolean;
@@ -25,6 +25,7 @@ export const placeOfHost = ({ host, id, simulated }: HostView): GuestPlace => ({
     keepsHaFailures: false,
     listGuestsByNode: true,
     realMachines: simulated !== true,
+    shareFiles: false,
   },
   isHost: true,
 });

@@ -4,57 +4,9 @@ import { NO_FILE, type Answer } from '../../../agent/core/tool-output/sections.t
 import { NO_KEY } from '../../../agent/core/tool-output/machine-questions.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { answerForCorosync } from './corosync-answers.ts';
+import { formatAddresses, formatCabling, formatHosts, formatNics, INTERFACES } from './network.ts';
 import { answerForPve } from './pve-answers.ts';
 import type { Server } from './servers.ts';
-
-/** By link. */
-const INTERFACES = ['eno3', 'vmbr0'];
-/** The switch and the link of each NIC. The first two form the bond. */
-const NICS = [
-  { name: 'eno1', chassis: 'switch-a', link: 1 },
-  { name: 'eno2', chassis: 'switch-b', link: 1 },
-  { name: 'eno3', chassis: 'switch-b', link: 0 },
-];
-
-/** The output of `ip -d -j address` and `lldpcli -f json0`. */
-function formatCabling({ addresses, cutLinks, name: host }: Server): string {
-  const describe = (ifname: string, link: number, more: object) => ({
-    ifname,
-    flags: cutLinks.includes(link) ? ['UP'] : ['UP', 'LOWER_UP'],
-    addr_info: INTERFACES[link] === ifname ? [{ local: addresses[link], scope: 'global' }] : [],
-    ...more,
-  });
-  const devices = [
-    ...NICS.map(({ link, name }) => describe(name, link, link === 1 ? { master: 'bond0' } : {})),
-    describe('bond0', 1, {
-      master: 'vmbr0',
-      linkinfo: { info_kind: 'bond', info_data: { mode: 'active-backup', active_slave: 'eno1' } },
-    }),
-    describe('vmbr0', 1, { linkinfo: { info_kind: 'bridge' } }),
-  ];
-  const neighbors = NICS.filter(({ link }) => !cutLinks.includes(link)).map(({ chassis, link, name }) => ({
-    name,
-    chassis: [{ id: [{ value: chassis }], name: [{ value: chassis }] }],
-    port: [{ id: [{ value: `Eth${2 - link}/${host.slice(3)}` }] }],
-  }));
-  const speeds = NICS.map(({ link, name }) => `/sys/class/net/${name}/speed:${link === 0 ? 1000 : 10_000}\n`);
-  return `${JSON.stringify(devices)}\n#speed\n${speeds.join('')}#lldp\n${JSON.stringify({ lldp: [{ interface: neighbors }] })}\n#route\n`;
-}
-
-/** The output of `ip -o link show`. */
-function formatNics({ cutLinks }: Server): string {
-  const devices = [
-    ...NICS.map(({ link, name }) => ({ link, name, master: link === 1 ? 'master bond0' : '' })),
-    { link: 1, name: 'bond0', master: 'master vmbr0' },
-    { link: 1, name: 'vmbr0', master: '' },
-  ];
-  return devices
-    .map(({ link, master, name }, index) => {
-      const carrier = cutLinks.includes(link) ? 'NO-CARRIER' : 'LOWER_UP';
-      return `${index + 2}: ${name}: <UP,${carrier}> mtu 1500 ${master}\n`;
-    })
-    .join('');
-}
 
 function formatTrial({ bootMs, trial }: Server): string | null {
   if (!trial?.meta) return null;
@@ -118,8 +70,6 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
   const { addresses, bootMs, diskConf, key, name, runningConf } = server;
   const uptime = `${((cluster.nowMs - (bootMs ?? 0)) / 1000).toFixed(2)} 0`;
   const digest = (text: string | null): string | null => text && `${hash('sha256', text)}  -\n`;
-  const formatAddress = (address: string, link: number): string =>
-    `${link + 2}: ${INTERFACES[link]}    inet ${address}/24 scope global ${INTERFACES[link]}\n`;
   const names = cluster.servers.map((other) => `${other.name} ${other.addresses[1]}\n`).join('');
   const reached = cluster.servers.flatMap((other) =>
     other.bootMs === null || other.isIsolated !== server.isIsolated
@@ -149,12 +99,12 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     'key-file': key && `256 ${Math.floor((bootMs ?? 0) / 1000)}\n${digest(key)}`,
     trial: formatTrial(server),
     'reset-log': formatResetLog(server),
-    addresses: addresses.map(formatAddress).join(''),
-    'all-addresses': addresses.map(formatAddress).join(''),
+    addresses: formatAddresses(server),
+    'all-addresses': formatAddresses(server),
     cabling: formatCabling(server),
     'host-names': `/etc/hostname ${name}\n${name} ${addresses[1]}\n`,
     names,
-    hosts: names.replace(/^(\S+) (\S+)$/gm, '$2 $1'),
+    hosts: formatHosts(cluster),
     interfaces: INTERFACES.map((device, link) => `${link + 2}: ${device}: <UP> mtu 1500\n`).join(''),
     pings: reached.map((address) => `${address} 1500 all\n`).join(''),
     'network-nics': formatNics(server),

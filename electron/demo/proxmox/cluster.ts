@@ -33,6 +33,10 @@ export class SimulatedCluster {
     return found;
   }
 
+  machine(name: string): Server {
+    return this.server(this.servers.find(({ machine }) => machine === name)?.name ?? name);
+  }
+
   partitionOf(server: Server): Partition | undefined {
     return this.partitions.find(({ members }) => members.includes(server));
   }
@@ -42,8 +46,9 @@ export class SimulatedCluster {
   }
 
   /** The state of an HA guest in the manager. */
-  haStateOf({ node }: Guest): 'fence' | 'freeze' | 'started' {
+  haStateOf({ isStopped, node }: Guest): 'fence' | 'freeze' | 'started' | 'stopped' {
     if (this.isDisarmed) return 'freeze';
+    if (isStopped) return 'stopped';
     return this.nowMs - this.server(node).lastQuorateMs >= FENCE_MS && this.#hasManager() ? 'fence' : 'started';
   }
 
@@ -159,7 +164,7 @@ export class SimulatedCluster {
         .filter((server) => this.isQuorate(server) && !server.isInMaintenance)
         .sort((a, b) => countGuests(a) - countGuests(b));
       if (guest.isHa && mustMove && !this.isDisarmed && target !== undefined) guest.node = target.name;
-      const isHeld = (guest.isHa && this.isDisarmed) || this.shutdown?.isOpen === true;
+      const isHeld = guest.isStopped || (guest.isHa && this.isDisarmed) || this.shutdown?.isOpen === true;
       if (this.isQuorate(this.server(guest.node)) && !isHeld) guest.isRunning = true;
     }
     for (const server of this.servers)

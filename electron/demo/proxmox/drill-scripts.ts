@@ -2,6 +2,7 @@
 import { effectiveTimers, parse } from '../../../agent/core/conf/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { Journal } from './journal.ts';
+import { listNodes } from './membership.ts';
 import type { Server } from './servers.ts';
 
 function block({ nowMs, servers }: SimulatedCluster, server: Server, script: string): void {
@@ -9,7 +10,9 @@ function block({ nowMs, servers }: SimulatedCluster, server: Server, script: str
   const addresses = sources.map(([, address = '']) => address);
   const { consensus, token } = effectiveTimers(parse(server.runningConf ?? ''));
   // The model changes its memberships at once, so the block waits for the timeouts instead. All blocks begin and end together.
-  const isolates = servers.some((peer) => peer.addresses.every((address) => addresses.includes(address)));
+  const isolates = listNodes(server.runningConf).some((peer) =>
+    peer.addresses.every(({ address }) => addresses.includes(address)),
+  );
   const fromMs = nowMs + (isolates ? token + consensus : token / 2);
   const times = { fromMs, untilMs: nowMs + Number(sources[0]?.[2]) * 1000, isActive: false };
   server.block = { ...(servers.find((peer) => peer.block !== null)?.block ?? times), addresses };

@@ -1,9 +1,8 @@
 /** The lines that the simulated servers log about links, memberships and HA. Only a failure drill reads them. */
 import { effectiveTimers, parse } from '../../../agent/core/conf/index.ts';
 import type { EvidenceLine } from '../../../agent/core/incidents/incident.ts';
-import { LINKS } from '../plan.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { isLinkUp, nodeIdOf } from './membership.ts';
+import { findEntry, isLinkUp, nodeIdOf } from './membership.ts';
 import type { Server } from './servers.ts';
 
 const MAX_LINES = 2000;
@@ -12,7 +11,7 @@ export class Journal {
   lines: readonly EvidenceLine[] = [];
   readonly #members = new Map<Server, readonly number[]>();
   readonly #links = new Map<string, boolean>();
-  readonly #places = new Map<string, string>();
+  readonly #places = new Map<string, Server>();
 
   write({ name: node }: Server, program: string, text: string, atMs: number): void {
     const line = { time: new Date(atMs).toISOString(), node, program, text };
@@ -25,12 +24,12 @@ export class Journal {
     for (const server of running) this.#followMembers(cluster, server);
     for (const server of running) this.#followLinks(cluster, server);
     for (const { node, sid } of cluster.guests) {
-      const former = this.#places.get(sid) ?? node;
-      this.#places.set(sid, node);
-      if (former === node || cluster.isQuorate(cluster.server(former))) continue;
-      const log = (program: string, text: string): void =>
-        this.write(cluster.server(node), program, text, cluster.nowMs);
-      log('pve-ha-crm', `fencing: acknowledged - got agent lock for node '${former}'`);
+      const server = cluster.server(node);
+      const former = this.#places.get(sid) ?? server;
+      this.#places.set(sid, server);
+      if (former === server || cluster.isQuorate(former)) continue;
+      const log = (program: string, text: string): void => this.write(server, program, text, cluster.nowMs);
+      log('pve-ha-crm', `fencing: acknowledged - got agent lock for node '${former.name}'`);
       log('pve-ha-lrm', `starting service ${sid}`);
       // shellcheck skip: This is a line of a log.
       log('pve-ha-lrm', `service status ${sid} started`);
@@ -65,7 +64,7 @@ export class Journal {
 
   #followLinks(cluster: SimulatedCluster, server: Server): void {
     for (const peer of cluster.servers.filter((other) => other !== server && other.runningConf !== null))
-      for (const link of LINKS) {
+      for (const { link } of findEntry(server.runningConf, peer)?.addresses ?? []) {
         const key = `${server.name} ${peer.name} ${link}`;
         const isUp = isLinkUp(server, peer, link);
         if (isUp !== (this.#links.get(key) ?? isUp))

@@ -39,17 +39,17 @@ export class ProxmoxDemo implements Lab {
   }
 
   isOn(name: string): boolean {
-    return this.#cluster.server(name).bootMs !== null;
+    return this.#cluster.machine(name).bootMs !== null;
   }
 
   answer(name: string): (question: string) => Extract<Answer, { kind: 'said' }> {
-    return prepareAnswers(this.#cluster, this.#cluster.server(name));
+    return prepareAnswers(this.#cluster, this.#cluster.machine(name));
   }
 
   async run(name: string, script: string, input = ''): Promise<Executed> {
     if (script.startsWith('# Change: ') || script.includes('\npvecm add ')) await sleep(CHANGE_MS);
     if (!this.isOn(name)) throw new Error(`${name} is powered off.`);
-    const server = this.#cluster.server(name);
+    const server = this.#cluster.machine(name);
     return this.#change(() =>
       runDrillScript(this.#cluster, this.#journal, server, script)
         ? { code: 0, stdout: '', stderr: '' }
@@ -57,13 +57,14 @@ export class ProxmoxDemo implements Lab {
     );
   }
 
-  async migrate(vmid: number, target: string): Promise<void> {
+  hasServer(name: string): boolean {
+    return this.#cluster.servers.some((server) => server.name === name);
+  }
+
+  /** Makes a change that has no script. */
+  async simulate(work: (cluster: SimulatedCluster) => unknown): Promise<void> {
     await sleep(CHANGE_MS);
-    const cluster = this.#cluster;
-    const guest = cluster.guests.find((own) => own.vmid === vmid);
-    if (guest === undefined || ![guest.node, target].every((name) => cluster.isQuorate(cluster.server(name))))
-      throw new Error('A migration needs quorum on both nodes.');
-    this.#change(() => (guest.node = target));
+    this.#change(() => work(this.#cluster));
   }
 
   async status(): Promise<LabStatus> {
@@ -75,8 +76,8 @@ export class ProxmoxDemo implements Lab {
       identityFile: '',
       knownHostsFile: '',
       starting: false,
-      nodes: this.#cluster.servers.map(({ addresses, bootMs, cutLinks, diskConf, isIsolated, name }) => ({
-        name,
+      nodes: this.#cluster.servers.map(({ addresses, bootMs, cutLinks, diskConf, isIsolated, machine }) => ({
+        name: machine,
         address: addresses[1] ?? '',
         port: 22,
         state: bootMs === null ? 'stopped' : 'running',
@@ -88,25 +89,25 @@ export class ProxmoxDemo implements Lab {
   }
 
   async kill(...names: readonly string[]): Promise<void> {
-    this.#change(() => names.forEach((name) => this.#cluster.powerOff(this.#cluster.server(name))));
+    this.#change(() => names.forEach((name) => this.#cluster.powerOff(this.#cluster.machine(name))));
   }
 
   async start(...names: readonly string[]): Promise<void> {
-    this.#change(() => names.forEach((name) => this.#cluster.boot(this.#cluster.server(name))));
+    this.#change(() => names.forEach((name) => this.#cluster.boot(this.#cluster.machine(name))));
   }
 
   async cut(names: readonly string[]): Promise<void> {
-    this.#change(() => names.forEach((name) => (this.#cluster.server(name).isIsolated = true)));
+    this.#change(() => names.forEach((name) => (this.#cluster.machine(name).isIsolated = true)));
   }
 
   async cutLink(name: string, link: number): Promise<void> {
     if (!LINKS.includes(link)) throw new Error(`The demo has no link ${link}.`);
-    const server = this.#cluster.server(name);
+    const server = this.#cluster.machine(name);
     this.#change(() => (server.cutLinks = LINKS.filter((own) => own === link || server.cutLinks.includes(own))));
   }
 
   async replaceKey(name: string): Promise<void> {
-    this.#change(() => (this.#cluster.server(name).key = `the wrong key of ${name}`));
+    this.#change(() => (this.#cluster.machine(name).key = `the wrong key of ${name}`));
   }
 
   async heal(): Promise<void> {

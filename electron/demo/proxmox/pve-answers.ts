@@ -44,7 +44,10 @@ function formatManager(cluster: SimulatedCluster, server: Server): string {
   if (server.sharedConf === null) return '';
   const services = cluster.guests
     .filter(({ isHa }) => isHa)
-    .map((guest) => [guest.sid, { node: guest.node, state: cluster.haStateOf(guest), running: 1 }] as const);
+    .map(
+      (guest) =>
+        [guest.sid, { node: guest.node, state: cluster.haStateOf(guest), running: Number(!guest.isStopped) }] as const,
+    );
   const requests = cluster.servers.map(
     ({ isInMaintenance, name }) => [name, { maintenance: Number(isInMaintenance) }] as const,
   );
@@ -66,7 +69,10 @@ export function listFiles(cluster: SimulatedCluster, server: Server): Map<string
     ['storage.cfg', `dir: local\n\tpath /var/lib/vz\n\nrbd: ${SHARED_STORAGE}\n\tcontent images,rootdir\n\tpool vm\n`],
     [
       'ha/resources.cfg',
-      guests.map(({ isHa, sid }) => (isHa ? `${sid.replace(':', ': ')}\n\tstate started\n\n` : '')).join(''),
+      guests
+        .filter(({ isHa }) => isHa)
+        .map(({ isStopped, sid }) => `${sid.replace(':', ': ')}\n\tstate ${isStopped ? 'stopped' : 'started'}\n\n`)
+        .join(''),
     ],
     ['ha/manager_status', formatManager(cluster, server)],
   ]);

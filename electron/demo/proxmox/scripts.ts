@@ -15,6 +15,7 @@ import { changesNothing } from '../../host/task-log/only-reads.ts';
 import { prepareAnswers } from './answers.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { nodeIdOf } from './membership.ts';
+import { formatAddressFacts } from './network.ts';
 import { formatHaStatus, formatResources, listFiles } from './pve-answers.ts';
 import { CLUSTER_NAME, type Server } from './servers.ts';
 import { SimulatedShutdown } from './shutdown.ts';
@@ -55,6 +56,8 @@ function probe(call: Call): string {
 const READS: readonly Rule[] = [
   [/^ask\(\) \{ printf '%s begin %s\\n' (\S+)/m, answerQuestions],
   [/(?:^|\n)true$/, () => ''],
+  [/^print_network$/m, ({ cluster, server }) => formatAddressFacts(cluster, server)],
+  [/^print_uses /m, () => ''],
   [/^probe_node\(\)/m, () => ''],
   [/^echo "ring \$members"/m, probe],
   [/^resolve\(\) \{/m, ({ server }) => server.addresses.map((address) => `origin ${address} file\n`).join('')],
@@ -151,12 +154,15 @@ const TRIAL_STEPS: readonly Rule[] = [
   [/^(?:until is_back|sbd_start_delay$|wait_until_disarmed |check_file )/m, () => ''],
 ];
 
-function join({ cluster, server }: Call, address = '', nodeId = ''): Executed | string {
+function join({ cluster, script, server }: Call, address = '', nodeId = ''): Executed | string {
   const member = cluster.servers.find(({ addresses }) => addresses.includes(address));
   if (member === undefined || !cluster.isQuorate(member) || server.isIsolated !== member.isIsolated)
     return fail('unable to add node: the cluster is not reachable, or has no quorum');
   const present = member.sharedConf ?? '';
-  const addresses = server.addresses.map((own, link) => ({ link, address: own }));
+  const addresses = [...script.matchAll(/--link(\d) ([\d.]+)/g)].map(([, link, own = '']) => ({
+    link: Number(link),
+    address: own,
+  }));
   const added = addNodes(present, [{ name: server.name, nodeId: Number(nodeId), addresses }]);
   if (!added.ok) return fail(added.error);
   const text = setConfigVersion(added.value, (versionOf(present) ?? 0) + 1);

@@ -1,7 +1,7 @@
 /** The servers and guests with which the Proxmox VE demo begins. */
 import { newConf, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import type { TrialMeta } from '../../../agent/core/health/observation/trial-state.ts';
-import { MACHINES } from '../plan.ts';
+import { LINKS, MACHINES } from '../plan.ts';
 
 export const CLUSTER_NAME = 'pve-demo';
 export const SHARED_STORAGE = 'ceph-vm';
@@ -21,9 +21,12 @@ export interface Trial {
 }
 
 export interface Server {
-  readonly name: string;
-  /** By link. Link 0 has a NIC of its own. Link 1 is the management network, on a bond. */
-  readonly addresses: readonly string[];
+  /** Its name in the Lab menu, which a rename does not change. */
+  readonly machine: string;
+  name: string;
+  /** By network. The first has link 0, on a NIC of its own. The second is the management network with link 1, on a bond. */
+  addresses: readonly string[];
+  prefixes: readonly number[];
   /** Null while the power is off. */
   bootMs: number | null;
   isIsolated: boolean;
@@ -61,6 +64,8 @@ export interface Guest {
   readonly memoryMb: number;
   node: string;
   isRunning: boolean;
+  /** The user has stopped it, so nothing starts it. */
+  isStopped: boolean;
 }
 
 const MEMBER_COUNT = 3;
@@ -71,17 +76,23 @@ export function createServers(nowMs: number): Server[] {
     name: `pve${id}`,
     nodeId: id,
     votes: 1,
-    addresses: addresses.slice(0, 2).map((address, link) => ({ link, address })),
+    addresses: addresses.map((address, link) => ({ link, address })),
   }));
-  const nodes = machines.slice(0, MEMBER_COUNT);
-  const plain = newConf({ clusterName: CLUSTER_NAME, transport: 'knet', nodes, secauth: 'on' });
+  const nodes = machines
+    .slice(0, MEMBER_COUNT)
+    .map((machine) => ({ ...machine, addresses: machine.addresses.slice(0, LINKS.length) }));
+  // The tour begins with a change of the token timeout, so the file has that line.
+  const extraTotem = { token: '3000' };
+  const plain = newConf({ clusterName: CLUSTER_NAME, transport: 'knet', nodes, secauth: 'on', extraTotem });
   // pvecm of Proxmox VE 9 writes this coefficient.
   const conf = setConfigVersion(setValue(plain, 'totem', 'token_coefficient', '125'), MEMBER_COUNT);
   return machines.map(({ addresses, name, nodeId }) => {
     const own = nodeId <= MEMBER_COUNT ? conf : null;
     return {
+      machine: name,
       name,
       addresses: addresses.map(({ address }) => address),
+      prefixes: addresses.map(() => 24),
       bootMs: nowMs - UPTIME_MS,
       isIsolated: false,
       cutLinks: [],
@@ -119,4 +130,5 @@ export const createGuests = (): Guest[] =>
     isHa,
     memoryMb,
     isRunning: true,
+    isStopped: false,
   }));

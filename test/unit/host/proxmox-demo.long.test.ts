@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, mock, test } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
+import { withLink } from '../../../agent/core/conf/link-edits.ts';
 import { until } from '../../../agent/os/wait.ts';
-import type { ApplyConfRequest, ClusterView } from '../../../electron/host/api.ts';
+import type { AddressChangeRequest, ApplyConfRequest, ClusterView } from '../../../electron/host/api.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-proxmox-demo-'));
@@ -188,4 +189,56 @@ test('the tour is complete, and nothing is left on the disk', () => {
     'rollback',
   ]);
   assert.deepEqual(readdirSync(home), []);
+});
+
+test('a guest is shut down and started', async () => {
+  assert.equal(await finish(api.changeGuests(cluster().id, { kind: 'shut-down', vmids: [100] })), null);
+  await skip(10);
+  assert.deepEqual([(await listGuests())[0]?.split(' ')[2], listFindings()], ['off', []]);
+  assert.equal(await finish(api.changeGuests(cluster().id, { kind: 'start', vmids: [100] })), null);
+  assert.match((await listGuests())[0] ?? '', /running/);
+});
+
+test('a node is renamed with its guests, and the Lab menu still reaches it', async () => {
+  assert.equal(await finish(api.renameNode(cluster().id, 1, 'first')), null);
+  assert.deepEqual([listOnline(), listFindings()], [['first', 'pve2', 'pve3', 'pve4'], []]);
+  assert.ok((await listGuests()).includes('build first running'));
+  await api.labKill('pve1');
+  assert.deepEqual(listOnline(), ['pve2', 'pve3', 'pve4']);
+  await api.labStart('pve1');
+});
+
+test('a node is removed only when it is off', async () => {
+  const { id } = cluster();
+  await assert.rejects(api.planRemoval(id, [4]), /pve4 is running.*Lab menu/);
+  await api.labKill('pve4');
+  await skip(130);
+  assert.equal(await finish(api.removeNodes(id, [4], true)), null);
+  await skip(60);
+  assert.deepEqual([cluster().members.length, listFindings()], [3, []]);
+});
+
+test('after a new demo has changed an address and a subnet, and has two more links, the spare host still joins', async () => {
+  await api.startDemo('proxmox');
+  const { id } = cluster();
+  const change = async (request: AddressChangeRequest): Promise<void> => {
+    assert.equal(await finish(api.changeAddresses(id, request)), null);
+    await waitFor('a sound cluster', () => listOnline().length === 3 && listFindings().length === 0);
+  };
+  const ids = [1, 2, 3];
+  await change({ kind: 'change', gateway: null, nodes: [{ nodeId: 2, from: '198.51.100.12', to: '198.51.100.22' }] });
+  const moves = ids.map((nodeId) => ({ nodeId, from: `192.0.2.1${nodeId}`, to: `10.1.0.${nodeId}/16` }));
+  await change({ kind: 'change', gateway: null, nodes: moves });
+  const third = withLink(await readConf(), 2, new Map(ids.map((nodeId) => [nodeId, `203.0.113.1${nodeId}`])));
+  assert.equal(await finish(api.applyConf(id, await plan(() => (third.ok ? third.value : '')))), null);
+  await api.confirmConf(id);
+  assert.deepEqual((await api.nodeInterfaces(id))[0]?.freeNics, ['eno5']);
+  await change({
+    kind: 'add-link',
+    nodes: ids.map((nodeId) => ({ nodeId, device: 'eno5', to: `10.2.0.${nodeId}/24` })),
+  });
+  const spare = app.snapshot().hosts.find(({ clusterId }) => clusterId === null)?.id ?? '';
+  assert.equal(await finish(api.join(id, [spare])), null);
+  assert.match(await readConf(), /198\.51\.100\.22[^]*10\.1\.0\.4\s.*100\.14\s.*113\.14\s.*10\.2\.0\.4/);
+  assert.deepEqual([listOnline().length, listFindings()], [4, []]);
 });

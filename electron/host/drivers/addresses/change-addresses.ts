@@ -10,7 +10,7 @@ import { messageOf } from '../../../../agent/core/result.ts';
 import type { AddressChangeRequest, AddressProcedure, Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { startProcedure } from '../adopted/membership/operations.ts';
-import { prepareProcedure, type PreparedProcedure } from '../adopted/membership/procedure.ts';
+import { prepareProcedure, type HostStep, type PreparedProcedure } from '../adopted/membership/procedure.ts';
 import type { DriverContext, Features } from '../driver.ts';
 import type { AddressCluster, OpenAddressCluster } from './address-cluster.ts';
 import { listAddressSteps } from './address-steps.ts';
@@ -22,8 +22,8 @@ function checkHosts(fleet: Fleet, { members }: AddressCluster, { moves }: Addres
   const hosts = fleet.hosts();
   const faults = moves.flatMap(({ from, node, to }) => {
     const hostId = members.find(({ nodeId }) => nodeId === node.nodeId)?.hostId;
-    return hosts.flatMap(({ host: { address, jump = '', name }, id, lab }) => {
-      if (id === hostId && lab) return `${name} belongs to the lab, which manages its addresses.`;
+    return hosts.flatMap(({ host: { address, jump = '', name }, id, lab, simulated }) => {
+      if (id === hostId && lab && simulated !== true) return `${name} belongs to the lab, which manages its addresses.`;
       if (id !== hostId && address === to.address)
         return `${name} is listed at ${address}. Remove it from Hosts first.`;
       return from !== null && mentions(jump, from.address)
@@ -36,8 +36,11 @@ function checkHosts(fleet: Fleet, { members }: AddressCluster, { moves }: Addres
     : [{ id: 'hosts', title: 'Hosts in this app', state: 'fail', detail: faults.join(' ') }];
 }
 
+type ListSteps = (context: DriverContext, ...parts: Parameters<typeof listAddressSteps>) => HostStep[];
+
 async function prepare(
   open: OpenAddressCluster,
+  listSteps: ListSteps,
   context: DriverContext,
   clusterId: string,
   request: AddressChangeRequest,
@@ -56,7 +59,7 @@ async function prepare(
     tool: null,
     checks: [...blocking, ...checkHosts(fleet, cluster, plan), ...(await cluster.check(plan))],
     confirmations: plan.confirmations,
-    steps: listAddressSteps(trial, cluster, plan, () => signal),
+    steps: listSteps(context, trial, cluster, plan, () => signal),
   });
   return {
     plan: { ...procedure.plan, uses: plan.uses },
@@ -86,9 +89,13 @@ function describe(fleet: Fleet, clusterId: string, request: AddressChangeRequest
   };
 }
 
-export const changeAddressesWith = (open: OpenAddressCluster): Features['addressChange'] => ({
+export const changeAddressesWith = (
+  open: OpenAddressCluster,
+  listSteps: ListSteps = (_, ...parts) => listAddressSteps(...parts),
+): Features['addressChange'] => ({
   nodeInterfaces: async (context, clusterId) => listInterfaces(context.fleet, await open(context, clusterId)),
-  planAddressChange: async (context, clusterId, request) => (await prepare(open, context, clusterId, request)).plan,
+  planAddressChange: async (context, clusterId, request) =>
+    (await prepare(open, listSteps, context, clusterId, request)).plan,
   changeAddresses(context, clusterId, request, answers) {
     const operation = {
       kind: 'live-change',
@@ -96,6 +103,6 @@ export const changeAddressesWith = (open: OpenAddressCluster): Features['address
       clusterId,
       hostIds: [],
     } as const;
-    return startProcedure(context, operation, () => prepare(open, context, clusterId, request), answers);
+    return startProcedure(context, operation, () => prepare(open, listSteps, context, clusterId, request), answers);
   },
 });
