@@ -1,8 +1,9 @@
 <script setup lang="ts">
-import { Download, FolderOpen } from '@lucide/vue';
+import { Download, FilePlus, FolderOpen } from '@lucide/vue';
 import { ref } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
+import { goTo } from '../routing/route.ts';
 import { chooseFiles, pasting } from '../stores/intake.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -11,7 +12,7 @@ import Dialog from '../ui/Dialog.vue';
 import { saveFile } from '../ui/save-file.ts';
 import SampleButtons from './SampleButtons.vue';
 
-/** Explains how to review a cluster without giving the app access to it. */
+/** Opens files of any kind, and explains how to record a cluster without giving the app access to it. */
 const emit = defineEmits<{ close: [] }>();
 
 const FILE_NAME = 'ringmaster-capture.sh';
@@ -27,11 +28,23 @@ function paste(): void {
   emit('close');
   pasting.value = { wanted: 'capture' };
 }
+
+function design(): void {
+  emit('close');
+  goTo({ screen: 'configuration', rest: 'file' });
+}
 </script>
 
 <template>
-  <Dialog title="Review without access" :width="640" data-testid="capture-dialog" @close="emit('close')">
+  <Dialog
+    title="Open a file or report"
+    description="Ringmaster opens a corosync.conf, logs, a pvereport, an sos or crm report, and the output of commands such as pvecm status. The files stay on this computer."
+    :width="640"
+    data-testid="capture-dialog"
+    @close="emit('close')"
+  >
     <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
+    <h3 class="title-m heading">A capture shows the most</h3>
     <ol class="steps stack">
       <li>
         <div class="stack-2">
@@ -53,13 +66,17 @@ function paste(): void {
           </div>
         </div>
       </li>
-      <li>Drop the files on this window. They stay on this computer.</li>
+      <li>
+        <div class="row-2 wraps">
+          <p class="fills">Open the files, or look at a sample first.</p>
+          <SampleButtons />
+        </div>
+      </li>
     </ol>
-    <p class="others muted">
-      A pvereport, an sos report, a crm report and the output of <code>pvecm status</code> also open, but show less.
-    </p>
     <template #actions>
-      <SampleButtons />
+      <Button variant="ghost" :icon="FilePlus" data-testid="design-file" @click="design()"
+        >Design a corosync.conf</Button
+      >
       <span class="fills"></span>
       <Button @click="paste()">Paste…</Button>
       <Button
@@ -80,8 +97,8 @@ function paste(): void {
   padding: 0;
 }
 
-.others {
-  margin-top: var(--gap-3);
+.heading {
+  margin-bottom: var(--gap-2);
 }
 
 .code {
@@ -93,7 +110,7 @@ function paste(): void {
 }
 
 .script {
-  height: min(220px, 28vh);
+  height: min(160px, 20vh);
   padding-block: var(--gap-2);
   overflow: auto;
   white-space: pre-wrap;

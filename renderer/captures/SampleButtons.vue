@@ -9,6 +9,7 @@ import { isOpening, openSample, SAMPLES } from './captures.ts';
   <Button
     v-for="({ text }, name) in SAMPLES"
     :key="name"
+    size="s"
     :disabled="isOpening"
     :data-testid="`sample-${name}`"
     @click="openSample(name)"

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { FlaskConical } from '@lucide/vue';
 import { computed, watch } from 'vue';
-import { goTo } from '../routing/route.ts';
+import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { leaveDemo, startDemo } from './demo-menu.ts';
@@ -35,6 +35,8 @@ watch(
     if (id === null || run === undefined || sessionStorage.getItem(SHOWN) === run) return;
     sessionStorage.setItem(SHOWN, run);
     if (real.value !== null) show();
+    // The address may still name the cluster of the last start, such as the lab.
+    else goTo({ ...route.value, cluster: id }, true);
   },
   { immediate: true },
 );

@@ -5,6 +5,7 @@ import { computed, ref } from 'vue';
 import type { DemoKind, DemoStep } from '../../electron/host/api.ts';
 import { goTo, type Screen } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
+import { DEMO_NAMES, switchDemo } from './demo-menu.ts';
 import { PROXMOX_TOUR, type TourStep } from './proxmox-tour.ts';
 
 /** Names the next thing to try, and lists all of them on request. The back end ticks a step off when it has happened. */
@@ -49,6 +50,7 @@ const AGENT_TOUR: readonly TourStep[] = [
 
 const open = ref(false);
 const steps = computed(() => (kind === 'proxmox' ? PROXMOX_TOUR : AGENT_TOUR));
+const other = computed((): DemoKind => (kind === 'proxmox' ? 'agent' : 'proxmox'));
 const next = computed(() => steps.value.find(({ step }) => !tried.includes(step)) ?? null);
 
 function show(screen: Screen): void {
@@ -95,6 +97,14 @@ function show(screen: Screen): void {
           <p v-if="kind === 'agent'" class="past muted small-text">
             A node dropped out a few hours ago.
             <button type="button" class="title" @click="show('timeline')">The timeline shows the cause.</button>
+          </p>
+          <p class="past muted small-text">
+            {{
+              other === 'agent' ? 'The other demo also has a QDevice, logs and a firewall.' : 'The other demo has HA.'
+            }}
+            <button type="button" class="title" data-testid="switch-demo" @click="switchDemo(other)">
+              Switch to the {{ DEMO_NAMES[other] }} demo.
+            </button>
           </p>
         </div>
       </PopoverContent>

@@ -6,24 +6,27 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 
-const start = (kind: DemoKind): void =>
+export const DEMO_NAMES: Readonly<Record<DemoKind, string>> = { proxmox: 'Proxmox VE', agent: 'Ringmaster agent' };
+
+export const switchDemo = (kind: DemoKind): void =>
   void useToasts().attempt('Could not start the demo', () => backend.startDemo(kind));
 
-/** A demo that runs begins anew. */
-export const startDemo = (): void => start(useFleet().lab?.demo?.kind ?? 'agent');
-
-export const startProxmoxDemo = (): void => start('proxmox');
+/** A demo that runs starts again. */
+export const startDemo = (): void => switchDemo(useFleet().lab?.demo?.kind ?? 'proxmox');
 
 export const leaveDemo = (): void => void useToasts().attempt('Could not leave the demo', () => backend.leaveDemo());
 
 export function demoEntries(): MenuEntry[] {
   const { lab, snapshot } = useFleet();
   if (snapshot?.offersDemo !== true) return [];
+  const entryOf = (kind: DemoKind): MenuEntry => ({
+    kind: 'item',
+    text: `Try the ${DEMO_NAMES[kind]} demo`,
+    icon: FlaskConical,
+    run: () => switchDemo(kind),
+  });
   return lab === null
-    ? [
-        { kind: 'item', text: 'Try the demo', icon: FlaskConical, run: startDemo },
-        { kind: 'item', text: 'Try the Proxmox VE demo', icon: FlaskConical, run: startProxmoxDemo },
-      ]
+    ? [entryOf('proxmox'), entryOf('agent')]
     : [
         { kind: 'item', text: 'Reset the demo', icon: RotateCcw, run: startDemo },
         { kind: 'item', text: 'Leave the demo', icon: LogOut, run: leaveDemo },

@@ -13,7 +13,7 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
   {
     step: 'change',
     title: 'Change a setting',
-    how: 'Set the token timeout to 5000, apply, and keep the change.',
+    how: 'Change token from 3000 to 5000, apply, and keep the change.',
     screen: 'configuration',
   },
   {

@@ -50,7 +50,7 @@ export const appEntries = (): MenuEntry[] => [
   },
   {
     kind: 'item',
-    text: 'Review a capture without access…',
+    text: 'Open a file, report or capture without access…',
     icon: Camera,
     run: () => useDialogs().open({ kind: 'capture' }),
   },

@@ -141,8 +141,11 @@ function chooseAction(cluster: ClusterView): Action {
   if (worst?.finding.fault === 'conf-rejected' && route.value.screen !== 'configuration')
     return { text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) };
   const showsCause = showsPanel.value && health.shownCheck === health.worst;
-  if (showsCause && cluster.capabilities.isLive && members.some(({ status }) => status.isOut))
-    return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
+  if (showsCause && cluster.capabilities.isLive && members.some(({ status }) => status.isOut)) {
+    // The Proxmox VE demo has no logs.
+    const rest = cluster.simulated === true && cluster.adopted !== null ? 'activity' : '';
+    return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest }) };
+  }
   return { text: 'Show the cause', run: showCause };
 }
 

@@ -1,57 +1,39 @@
 <script setup lang="ts">
-import { Camera, ChevronRight, FileCode2, FlaskConical, Plug, Server } from '@lucide/vue';
+import { ChevronRight, FlaskConical, FolderOpen, Plug } from '@lucide/vue';
 import { computed } from 'vue';
-import SampleButtons from '../captures/SampleButtons.vue';
-import { startDemo, startProxmoxDemo } from '../demo/demo-menu.ts';
-import { goTo } from '../routing/route.ts';
+import { startDemo } from '../demo/demo-menu.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
-import Button from '../ui/Button.vue';
 
-/** The first screen of an app without hosts. Most people have a cluster already, so building one comes last. */
+/** The first screen of an app without hosts. */
 const fleet = useFleet();
-const addHost = (): void => useDialogs().open({ kind: 'add-host' });
 
 const choices = computed(() => [
   {
     id: 'connect-cluster',
     icon: Plug,
-    title: 'Connect to Proxmox VE or Pacemaker',
-    text: 'Enter the SSH address of one node. Ringmaster finds the others, and needs no agent on them.',
-    run: addHost,
+    title: 'Connect to a cluster',
+    text: 'Reach Proxmox VE or Pacemaker over SSH, in read-only mode if you like. Or build a new cluster on Debian servers.',
+    run: () => useDialogs().open({ kind: 'add-host' }),
+  },
+  {
+    id: 'try-file',
+    icon: FolderOpen,
+    title: 'Open a file or report',
+    text: 'Review a corosync.conf, a pvereport, logs or a capture. This needs no access to the cluster.',
+    run: () => useDialogs().open({ kind: 'capture' }),
   },
   ...(fleet.snapshot?.offersDemo === true && fleet.lab === null
     ? [
         {
-          id: 'try-proxmox-demo',
-          icon: Server,
-          title: 'Try the Proxmox VE demo',
-          text: 'Change, break and repair a simulated cluster with HA.',
-          run: startProxmoxDemo,
-        },
-        {
           id: 'try-demo',
           icon: FlaskConical,
           title: 'Try the demo',
-          text: 'Manage simulated nodes that run the Ringmaster agent.',
+          text: 'Change, break and repair a simulated Proxmox VE cluster with HA.',
           run: startDemo,
         },
       ]
     : []),
-  {
-    id: 'review-without-access',
-    icon: Camera,
-    title: 'Review without access',
-    text: 'Run a read-only script on each node, and open its output here.',
-    run: () => useDialogs().open({ kind: 'capture' }),
-  },
-  {
-    id: 'try-file',
-    icon: FileCode2,
-    title: 'Open a corosync.conf',
-    text: 'Review or design a file on this computer, without access to a cluster.',
-    run: () => goTo({ screen: 'configuration', rest: '' }),
-  },
 ]);
 </script>
 
@@ -74,17 +56,6 @@ const choices = computed(() => [
         </span>
         <ChevronRight class="icon-16 faint" aria-hidden="true" />
       </button>
-      <div class="row-2 wraps">
-        <p class="fills muted">Or look at a recorded cluster:</p>
-        <SampleButtons />
-      </div>
-      <div class="build row-3">
-        <p class="fills muted">
-          <strong>Build a new cluster.</strong> Add a Debian server, create a cluster on it, and drag more hosts onto
-          the diagram.
-        </p>
-        <Button @click="addHost()">Add a host</Button>
-      </div>
     </div>
   </div>
 </template>
@@ -135,15 +106,5 @@ const choices = computed(() => [
 .choice:first-of-type .disc {
   background: var(--accent-fill);
   color: var(--on-fill);
-}
-
-.build {
-  margin-top: var(--gap-3);
-  padding-top: var(--gap-4);
-  border-top: 1px solid var(--line);
-}
-
-.build strong {
-  color: var(--text);
 }
 </style>

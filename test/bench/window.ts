@@ -41,7 +41,7 @@ const READY = `${RING} && document.querySelector('[data-testid="host-spare1"]') 
 
 const EMPTY = `document.querySelector('[data-testid="try-demo"]') !== null`;
 
-const CLICK_PROXMOX = `(document.querySelector('[data-testid="try-proxmox-demo"]')?.click(), true)`;
+const CLICK_PROXMOX = `(document.querySelector('[data-testid="try-demo"]')?.click(), true)`;
 const PROXMOX_READY = `document.querySelectorAll('[data-testid^="node-pve"][data-state="member"]').length === 3
   && document.querySelector('[data-testid="host-pve4"]') !== null`;
 

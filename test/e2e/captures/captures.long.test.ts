@@ -24,9 +24,8 @@ after(async () => {
 
 test('the first screen has the script, and takes its dropped outputs', async () => {
   const { page } = view;
+  await page.getByTestId('try-file').click();
   await page.getByTestId('sample-proxmox').waitFor();
-  await view.screenshot('captures/welcome');
-  await page.getByTestId('review-without-access').click();
   await page.getByRole('region', { name: 'Capture script' }).getByText('It changes nothing.').waitFor();
   await view.screenshot('captures/dialog');
   const download = page.waitForEvent('download');
@@ -108,6 +107,7 @@ test('closing a capture with an edit asks first, and offers to save the edit', a
 test('the broken sample shows the commands of its repair', async () => {
   const { page } = view;
   await page.getByRole('link', { name: 'Topology' }).click();
+  await page.getByTestId('try-file').click();
   await page.getByTestId('sample-pacemaker').click();
   await page.getByTestId('capture-bar').waitFor();
   await page.getByTestId('findings').waitFor();

@@ -50,6 +50,9 @@ test('the empty app offers the demo, which shows a ring of three and a spare', a
     if (document.body.textContent.includes('The demo is starting')) window.topWhileStarting = linksTop();
   }).observe(document.body, { childList: true, subtree: true })`);
   await page.getByTestId('try-demo').click();
+  await page.getByTestId('things-to-try').click();
+  await page.getByTestId('switch-demo').click();
+  await demo.waitFor('the other demo', () => demo.app.snapshot().lab?.demo?.kind === 'agent');
   await demo.ready();
   await page.getByTestId('host-spare1').waitFor();
   assert.equal(await page.evaluate('linksTop()'), await page.evaluate('window.topWhileStarting'));

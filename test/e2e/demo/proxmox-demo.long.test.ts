@@ -78,7 +78,9 @@ async function addLineAfter(text: string, line: string): Promise<void> {
 /** The first screen offers it, and it says that it is simulated. */
 async function startFromFirstScreen(): Promise<void> {
   await page.setViewportSize({ width: 1100, height: 700 });
-  const offer = page.getByRole('button', { name: /^Try the Proxmox VE demo.*simulated/ });
+  // The last start of the app has shown the lab.
+  await page.evaluate("location.hash = '#/topology?cluster=lab:lab'");
+  const offer = page.getByRole('button', { name: /^Try the demo.*simulated Proxmox VE/ });
   const box = (await offer.boundingBox()) ?? assert.fail('the demo is not offered');
   assert.ok(box.y + box.height < 700, 'the offer needs scrolling');
   await showInBothThemes('0-offered');
@@ -87,6 +89,7 @@ async function startFromFirstScreen(): Promise<void> {
   await page.getByTestId('demo-bar').getByText('Simulated').waitFor();
   for (const name of ['pve1', 'pve2', 'pve3']) await node(name, 'member').waitFor();
   await node('pve2', 'member').getByText('database').waitFor();
+  assert.equal(await page.getByTestId('missing-cluster').count(), 0);
   await showInBothThemes('1-topology');
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.getByTestId('view-cabling').click();
@@ -161,7 +164,7 @@ async function dragInNode(): Promise<void> {
   await node('pve4', 'member').waitFor();
   await findNext('Lose a node').waitFor();
   await page.getByTestId('open-node-page').waitFor();
-  assert.equal(await page.getByRole('button', { name: /^(Console|Remove…)$/ }).count(), 0);
+  assert.equal(await page.getByRole('button', { name: 'Console', exact: true }).count(), 0);
   await showInBothThemes('4-joined');
 }
 

@@ -321,7 +321,9 @@ test('the demo runs in the window: it has its past, loses a node, and ends with 
     const says = (text: string): string => `document.body.innerText.includes('${text}')`;
     const node = (name: string, state: string): string => has(`[data-testid="node-${name}"][data-state="${state}"]`);
     await window.click('[data-testid="try-demo"]');
-    await window.until(`${has('[data-testid="things-to-try"]')} || ${says('The demo has failed')}`, 120_000);
+    await window.click('[data-testid="things-to-try"]');
+    await window.click('[data-testid="switch-demo"]');
+    await window.until(`${has('[data-testid="host-spare1"]')} || ${says('The demo has failed')}`, 120_000);
     assert.doesNotMatch(await window.evaluate('document.body.innerText'), /The demo has failed/);
     for (const name of ['demo1', 'demo2', 'demo3']) await window.until(node(name, 'member'), 60_000);
     await window.screenshot('window-demo');

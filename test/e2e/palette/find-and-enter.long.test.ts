@@ -21,7 +21,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'topology/RenameDialog': ['hostname pve2', /^Rename node pve2/],
   'apply/ConfHistoryDialog': ['history corosync', /^History of prod/],
   'bridge/BridgeDialog': ['bridge', /^Create the bridge/],
-  'captures/CaptureDialog': ['without access', /^Review without access/],
+  'captures/CaptureDialog': ['without access', /^Open a file or report/],
   'files/FileHistoryDialog': ['deleted files', /^File history/],
   'files/NameDialog': ['new folder', /^New folder/],
   'guests/BackupDialog': ['back up web1', /^Back up/],

@@ -52,12 +52,9 @@ test('the first screen offers an existing cluster first, and no page that would 
   await page.getByTestId('connect-cluster').waitFor();
   await view.screenshot('look/welcome');
   assert.deepEqual(await page.locator('.welcome strong').allInnerTexts(), [
-    'Connect to Proxmox VE or Pacemaker',
-    'Try the Proxmox VE demo',
+    'Connect to a cluster',
+    'Open a file or report',
     'Try the demo',
-    'Review without access',
-    'Open a corosync.conf',
-    'Build a new cluster.',
   ]);
   const pages = await page.getByRole('navigation').locator('.text').allInnerTexts();
   assert.deepEqual(pages, ['Topology', 'Configuration', 'Timeline', 'Hosts']);
