@@ -4,30 +4,30 @@ import { reportFault, type Fault } from '../../agent/core/health/faults/fault.ts
 import { CHECK_IDS, CHECK_TITLES } from '../../agent/core/health/finding.ts';
 import type { Coverage } from '../../test/fixes/coverage.ts';
 
-const SEVERITY_NAMES = { error: 'error', warning: 'warning', info: 'note' } as const;
+const SEVERITY_NAMES = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
 
 const escapeMarkdown = (text: string): string => text.replace(/[\\*<`~[]/g, '\\$&');
 
+/** The introduction of the page explains these words. */
 function describeEffect(fault: Fault): string {
-  const subject = `This ${SEVERITY_NAMES[fault.severity]}`;
-  const check = `the check *${CHECK_TITLES[fault.check]}*`;
+  const severity = SEVERITY_NAMES[fault.severity];
   switch (reportFault(fault, { message: '' }).impact) {
     case 'advice':
-      return `${subject} is listed under ${check}, but does not fail it.`;
+      return `${severity}.`;
     case 'off':
-      return `${subject} is listed under ${check}. It does not fail the check, because an administrator has chosen this state.`;
+      return `${severity}, intended state.`;
     case 'unknown':
-      return `${subject} makes the result of ${check} unknown.`;
+      return `${severity}, check unknown.`;
     default:
-      return `${subject} fails ${check}.`;
+      return `${severity}, check fails.`;
   }
 }
 
 function describeProof(id: string, { fixed, unprovoked }: Coverage): string {
   const untested = unprovoked.find(({ fault }) => fault === id);
   if (untested !== undefined)
-    return `**The fix is untested.** Reason: ${escapeMarkdown(untested.reason)} The advice is based on: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
-  return fixed.includes(id) ? 'The fix is tested as shown.' : '**Only the detection is tested.**';
+    return `**Untested.** ${escapeMarkdown(untested.reason)} Source: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
+  return fixed.includes(id) ? 'Fix tested.' : '**Only detection tested.**';
 }
 
 export const formatCoverage = ({ detected, fixed, unprovoked }: Coverage): string =>
@@ -37,7 +37,7 @@ function formatEntry(fault: Fault, coverage: Coverage): string {
   const { explanation, id, releasedId = id } = fault;
   const facts = [
     describeEffect(fault),
-    ...(releasedId === id ? [] : [`In JSON output, its \`id\` is \`${releasedId}\`.`]),
+    ...(releasedId === id ? [] : [`JSON \`id\`: \`${releasedId}\`.`]),
     describeProof(id, coverage),
   ];
   return `### ${id}\n\n${escapeMarkdown(explanation)} **Fix:** ${fault.fixSummary}\n${facts.join(' ')}`;

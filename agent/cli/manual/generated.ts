@@ -44,9 +44,8 @@ export function withGenerated(markdown: string, parts: Parts): string {
 }
 
 export function generatedParts(programs: readonly Command[]): Parts {
-  const commands = programs.flatMap((program) => [program, ...commandsOf(program)]);
   return new Map([
-    ...commands.map((command) => [fullName(command), definition(command)] as const),
+    ...programs.flatMap(definitionsOf),
     ...programs.map((program) => [`unsupported commands of ${program.name()}`, unsupported(program)] as const),
     ...Object.entries(facts()),
   ]);
@@ -84,20 +83,61 @@ const facts = (): Record<string, string> => ({
   ),
 });
 
-function definition(command: Command): string {
+const GUEST_TABLES = new Map([
+  ['qm', TABLES.vm],
+  ['pct', TABLES.container],
+]);
+/** These commands take every option of a guest, which their page lists under "Configuration options". */
+const guestTableOf = (command: Command): Table | undefined =>
+  ['create', 'set', 'restore'].includes(command.name()) ? GUEST_TABLES.get(command.parent?.name() ?? '') : undefined;
+const GUEST_OPTIONS =
+  'It also takes the [configuration options](#configuration-options), such as `--memory 2048` and `--net0`.';
+
+function rowsOf(command: Command): Row[] {
   const help = new Help();
-  const text = command.description();
-  const options = help.visibleOptions(command).filter(({ long }) => long !== '--help');
-  return blocks(
-    escaped(`${text.charAt(0).toUpperCase()}${text.slice(1)}.`),
-    `    ${help.commandUsage(command)}`,
-    table('Option', 'Meaning', [
-      ...help
-        .visibleArguments(command)
-        .map((one): Row => [code(help.argumentTerm(one)), escaped(help.argumentDescription(one))]),
-      ...options.map((one): Row => [code(help.optionTerm(one)), escaped(help.optionDescription(one))]),
-    ]),
+  const ofGuest = Object.entries(guestTableOf(command) ?? {}).map(
+    ([name, { count }]) => `--${name}${count === undefined ? '' : '0'}`,
   );
+  const options = help.visibleOptions(command).filter(({ long = '' }) => long !== '--help' && !ofGuest.includes(long));
+  return [
+    ...help
+      .visibleArguments(command)
+      .map((one): Row => [code(help.argumentTerm(one)), escaped(help.argumentDescription(one))]),
+    ...options.map((one): Row => [code(help.optionTerm(one)), escaped(help.optionDescription(one))]),
+  ];
+}
+
+function definition(command: Command, ...details: string[]): string {
+  const text = command.description();
+  const summary = escaped(`${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
+  return blocks(summary, `    ${new Help().commandUsage(command)}`, ...details);
+}
+
+/** An option or argument that three or more commands share is explained once, with the program. Each name has one such meaning at most. */
+function definitionsOf(program: Command): (readonly [string, string])[] {
+  const commands = commandsOf(program);
+  const groups = [...Map.groupBy(commands.flatMap(rowsOf), (row) => row.join()).values()]
+    .filter(({ length }) => length >= 3)
+    .toSorted((a, b) => a.length - b.length);
+  const shared = new Map(groups.flatMap((rows) => rows.slice(0, 1)));
+  const isShared = ([term, meaning]: Row): boolean => shared.get(term) === meaning;
+  const define = (command: Command): string => {
+    const rows = rowsOf(command);
+    const names = rows.filter(isShared).flatMap(([term]) => /^`(--[\w-]+)/.exec(term)?.[1] ?? []);
+    const own = rows.filter((row) => !isShared(row));
+    return definition(
+      command,
+      table('Option', 'Meaning', own),
+      guestTableOf(command) === undefined ? '' : GUEST_OPTIONS,
+      names.length === 0 ? '' : `Common options: ${names.map(code).join(', ')}.`,
+    );
+  };
+  const common = [...shared].toSorted(([a], [b]) => a.localeCompare(b, 'en'));
+  const tables = [table('Option', 'Meaning', rowsOf(program)), table('Common option or argument', 'Meaning', common)];
+  return [
+    [program.name(), definition(program, ...tables)],
+    ...commands.map((command) => [fullName(command), define(command)] as const),
+  ];
 }
 
 /** These commands are hidden, and only say that they are not supported. */

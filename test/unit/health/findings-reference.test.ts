@@ -22,7 +22,7 @@ test('the reference is current, and calls a fix tested only if its advice has ru
       .slice(1)
       .flatMap((entry) => (entry.includes(words) ? entry.split('\n', 1) : []))
       .sort();
-  assert.deepEqual(listWith('The fix is tested as shown.'), coverage.fixed.toSorted());
-  assert.deepEqual(listWith('Only the detection is tested.'), coverage.detected.toSorted());
-  assert.deepEqual(listWith('The fix is untested.'), coverage.unprovoked.map(({ fault }) => fault).sort());
+  assert.deepEqual(listWith('Fix tested.'), coverage.fixed.toSorted());
+  assert.deepEqual(listWith('**Only detection tested.**'), coverage.detected.toSorted());
+  assert.deepEqual(listWith('**Untested.**'), coverage.unprovoked.map(({ fault }) => fault).sort());
 });

@@ -75,7 +75,6 @@ const DESCRIPTIONS: readonly string[] = [
   'run "pvecm leave" without --alone',
   '--skiplock bypassed the lock',
   'regained quorum without the other nodes, as it does after',
-  '`pvesr delete --force`, which deletes no volume',
 ];
 
 test('the check finds a bare remedy, in a source and on a page', () => {

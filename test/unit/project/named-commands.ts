@@ -28,12 +28,12 @@ function spansOfBlock(block: Block): readonly Span[] {
 /** The pvecm of Proxmox VE has these, and ours does not (CLI/pvecm.pm of pve-cluster 9.1.6). Only a section on Proxmox VE may name them. */
 const PROXMOX_COMMANDS = ['pvecm updatecerts --force'];
 
-/** A sentence for each fault. An option that stands alone belongs to the command of its section, or else to any command. */
+/** A sentence for each fault. An option that stands alone belongs to the command of its section or one below it, or else to any command. */
 export function wrongCommands(page: Section, programs: readonly Command[]): string[] {
   const everyCommand = programs.flatMap(withAllBelow);
   const faultsIn = (section: Section, above: readonly Command[]): string[] => {
     const own = commandOf(section.title.split(' '), programs);
-    const owners = own === null ? above : [own.command];
+    const owners = own === null ? above : withAllBelow(own.command);
     const lines = spansIn(section)
       .flatMap(({ kind, text }) => (kind === 'code' ? text.split(' && ') : []))
       .filter((line) => !(section.title.endsWith('on Proxmox VE') && PROXMOX_COMMANDS.includes(line)));
