@@ -8,8 +8,8 @@ const ENDINGS = ['power-cut', 'shutdown'] as const;
 export const WHOLE = 'whole';
 /** The victim and one other node are drained, and both are shut down. */
 export const TWO_DRAINED = 'two-drained';
-/** These states make no difference to a power cut. */
-const SHUTDOWN_STATES = [TWO_DRAINED, 'shutdown-lock'];
+/** These states matter most to a shutdown. */
+const SHUTDOWN_STATES = [TWO_DRAINED, 'shutdown-lock', 'victim-in-maintenance', 'policy-migrate'];
 const NO_FLAWS = 'none';
 
 export interface Cut {

@@ -81,6 +81,8 @@ const STATES: Readonly<Record<string, (roles: Roles, cluster: PacemakerCluster) 
   'others-in-standby': ({ other, third }) => third.runOnConsole(standby(other, third)),
   [TWO_DRAINED]: ({ other, third, victim }) => third.runOnConsole(standby(other, victim)),
   'maintenance-mode': ({ third }) => third.runOnConsole('crm_attribute --name maintenance-mode --update true'),
+  'victim-in-maintenance': ({ third, victim }) =>
+    third.runOnConsole(`crm_attribute --node ${victim.name} --name maintenance --update true`),
   'fencing-off': ({ third }) => third.runOnConsole('crm_attribute --name stonith-enabled --update false'),
   'shutdown-lock': ({ third }) => third.runOnConsole('crm_attribute --name shutdown-lock --update true'),
   'fence-device-disabled': ({ third }, cluster) => third.runOnConsole(setRole(cluster, 'Stopped')),

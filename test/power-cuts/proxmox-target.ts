@@ -50,6 +50,7 @@ const LATE_STATES: Readonly<Record<string, Degrade>> = {
   disarmed: ({ third }) =>
     third.runOnConsole(`ha-manager crm-command disarm-ha freeze &&
 ${waitFor(`grep -q '"disarmed"' /etc/pve/ha/manager_status`, 120)}`),
+  'policy-migrate': ({ third }) => third.runOnConsole(`echo 'ha: shutdown_policy=migrate' >> /etc/pve/datacenter.cfg`),
   'pvestatd-hung': (roles) => runOnOthers(roles, 'systemctl kill --signal=STOP pvestatd'),
 };
 
@@ -144,7 +145,7 @@ async function waitForRest(cluster: PveCluster, reader: Host, lost: readonly Hos
 async function build(cluster: PveCluster, cut: Cut): Promise<Scene> {
   const roles = assignRoles(cluster.nodes, cut);
   // A guest that cannot leave the victim would keep it from being drained.
-  const flaws = cut.state === TWO_DRAINED ? [] : cut.flaws;
+  const flaws = cut.state === TWO_DRAINED || cut.state === 'policy-migrate' ? [] : cut.flaws;
   const guests = [...SOUND_GUESTS, ...flaws.flatMap((flaw) => ALL_FLAWS[flaw]?.(roles) ?? [])];
   await EARLY_STATES[cut.state]?.(roles, cluster);
   await startGuests(cluster, roles, guests);

@@ -264,6 +264,29 @@ describe('where HA chooses', () => {
   });
 });
 
+test('with the shutdown policy "migrate", a guest that cannot migrate makes the shutdown hang', () => {
+  const ask = (...unreached: string[]): string => {
+    const cluster = new InventedProxmox({ guests: { 'vm:100': 'memory: 64\n' }, ha: ['vm:100'] });
+    const { nodes, state } = cluster.look;
+    const [guest = assert.fail()] = state.guests;
+    const files = nodes.get('pve1')?.files ?? new Map<string, string>();
+    const effects = [{ name: 'vm:100', fate: 'moves', to: ['pve2', 'pve3'] }] as const;
+    const reasons = new Map(unreached.map((node) => [node, `No route to ${node}.`]));
+    const limits = { 100: limitsOf(state, guest, files, ['pve2', 'pve3'], effects, ABLE_NODES, reasons) };
+    const details = { pacemaker: null, free: {}, ownStorages: {}, limits, migratesAtShutdown: true } as const;
+    const guests = [{ ...guest, name: null, haState: 'started' }];
+    const [first] = guestFindings(
+      stopFacts({ cluster: cluster.seen.cluster, guests, details }, 1, 'off'),
+      'pve1',
+      true,
+    );
+    return first?.summary ?? first?.message ?? '';
+  };
+  assert.equal(ask(), 'Proxmox VE HA migrates 100 before pve1 powers off.');
+  assert.equal(ask('pve2'), 'the shutdown may hang');
+  assert.equal(ask('pve2', 'pve3'), 'the shutdown would hang');
+});
+
 test('may-stop knows replicas, devices of containers, and lines that it cannot check', () => {
   const said = (invention: Invention, deadLrm = ''): string => {
     const cluster = new InventedProxmox(invention);

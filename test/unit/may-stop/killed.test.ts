@@ -152,8 +152,14 @@ describe('on Pacemaker a shutdown', () => {
   });
 
   test('only stops an unmanaged service that systemd runs', () => {
-    const printed = load('maintenance-mode').replaceAll(/ocf:pacemaker:(Dummy|Stateful)/g, 'systemd:unit');
-    assert.match(askWith(printed, 2), /^Yes, but [^]*stop, because Pacemaker does not move or restart unmanaged/);
+    for (const [name, nodeId] of [
+      ['maintenance-mode', 2],
+      ['node-maintenance', 3],
+    ] as const) {
+      const answer = askWith(load(name).replaceAll(/ocf:pacemaker:(Dummy|Stateful)/g, 'systemd:unit'), nodeId);
+      assert.match(answer, /^Yes, but [^]*stop, because Pacemaker does not move or restart unmanaged/);
+      assert.doesNotMatch(answer, /Pacemaker moves/);
+    }
   });
 
   test('in maintenance mode leaves resources stopped, and only those that should run fail the check', () => {

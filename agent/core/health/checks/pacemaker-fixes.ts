@@ -96,7 +96,7 @@ export function readmitNode(cluster: PacemakerCluster, node: string): FixStep[] 
     .filter((attribute) => attribute.node === node)
     .map(({ isTransient, name }) => {
       const command = `crm_attribute --node ${word} --name ${quote(name)}${isTransient ? ' --lifetime reboot' : ''} --delete`;
-      return clusterStep(cluster, `Remove ${name} from ${node}`, command, command);
+      return clusterStep(cluster, `Delete the attribute ${name} of ${node}`, command, command);
     });
 }
 

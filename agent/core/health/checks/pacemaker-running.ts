@@ -362,6 +362,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       (node) =>
         !status.containers?.[node] && !status.nodes.some(({ name, state }) => name === node && state === 'unclean'),
     );
+  const offline = status.nodes.flatMap(({ name, state }) => (state === 'offline' ? name : []));
   const unmonitored: Workload[] = [];
   const outages: Outage[] = [];
   const starting: Workload[] = [];
@@ -378,6 +379,12 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       unmonitored.push(workload);
       return [];
     }
+    // It may be down with its node, or keep running while only Pacemaker is stopped there.
+    if (!workload.isManaged && places.length > 0 && places.every((node) => offline.includes(node)))
+      return say(
+        'unknown',
+        `Pacemaker last saw it on ${listed(places)}, which is offline, and does not manage it now.`,
+      );
     // crm_mon lists the node of a resource as soon as its start begins.
     if (workload.state === 'starting' && !workload.isClone && workload.nodes.length > 0)
       return sayStarting(`Pacemaker is starting it on ${listed(workload.nodes)}.`);

@@ -115,7 +115,7 @@ const findDeadLrms = (facts: Facts, { deadLrms, source }: HaScene, named: readon
     });
   });
 
-function findFailingMigrations(ha: HaScene): Finding[] {
+function findFailingMigrations({ nodes }: Facts, ha: HaScene): Finding[] {
   const failing = ha.services.flatMap(({ node, sid }) => {
     const migration = ha.failingMigrations[sid];
     if (migration === undefined || node === null) return [];
@@ -138,6 +138,10 @@ function findFailingMigrations(ha: HaScene): Finding[] {
       ha.manager.maintained?.includes(node) === true
         ? `run "ha-manager crm-command node-maintenance disable ${node}"`
         : `change the HA rule or group that prefers ${target}`;
+    const { observation } = nodes.find(({ name }) => name === node)?.host ?? {};
+    const otherwise = valueOf(observation?.system)?.isStopping
+      ? `${node} is shutting down, and waits for that because the shutdown policy is "migrate".`
+      : `To end the attempts instead, ${cancel}.`;
     return reportFault(MIGRATION_FAILING, {
       message: `HA keeps failing to migrate ${listed(sids)} from ${node} to ${describeHindered(hindered) || target}.`,
       summary: `The migration of ${listed(sids)} keeps failing`,
@@ -145,7 +149,7 @@ function findFailingMigrations(ha: HaScene): Finding[] {
       subjects: sids,
       evidence: same.map(({ text }) => ({ node: ha.manager.master ?? node, text: `pve-ha-crm: ${text}` })),
       remedy: {
-        text: `${correct} HA then completes the migration by itself. To end the attempts instead, ${cancel}.`,
+        text: `${correct} HA then completes the migration by itself. ${otherwise}`,
         command: 'journalctl -b -u pve-ha-lrm -n 20',
       },
     });
@@ -190,7 +194,7 @@ export const probeProxmoxHa: Probe = (facts) => {
     ...frozen,
     ...(ha.hasManager ? [] : [reportNoManager(facts, ha)]),
     ...findDeadLrms(facts, ha, named),
-    ...findFailingMigrations(ha),
+    ...findFailingMigrations(facts, ha),
     ...guests,
   ];
 };

@@ -121,7 +121,7 @@ const API_STOPPED: Fault = {
       const stateOf = (unit: string): string => valueOf(observation.units)?.[unit]?.state ?? '';
       const stopped = Object.entries(API_UNITS).filter(([unit]) => /^(inactive|failed)$/.test(stateOf(unit)));
       const units = stopped.map(([unit]) => unit);
-      if (units.length === 0 || isBooting(observation)) return [];
+      if (units.length === 0 || isBooting(observation) || valueOf(observation.system)?.isStopping) return [];
       const command = `systemctl enable --now ${units.join(' ')}`;
       return {
         message: `${listed(units)} ${isOrAre(units)} not running on ${name}, so ${stopped[0]?.[1]}.`,

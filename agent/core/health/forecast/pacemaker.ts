@@ -143,7 +143,11 @@ function markUnmanaged(workload: Workload, prediction: ResourcePrediction | null
   const { id: name, state, unmanagedOn = [] } = workload;
   if (!isService(workload) || state === 'blocked' || !unmanagedOn.some((node) => lost.includes(node)))
     return prediction;
-  if (endsInOrder(workload)) return prediction && ({ ...prediction, unmanaged: 'stopped' } as const);
+  if (endsInOrder(workload)) {
+    // The simulation forgets what a node in maintenance mode has run, but Pacemaker keeps listing it there.
+    const stays = prediction?.fate === 'moves' ? ({ fate: 'stops', to: [] } as const) : {};
+    return prediction && ({ ...prediction, ...stays, unmanaged: 'stopped' } as const);
+  }
   return { ...(prediction ?? { name, workload, fate: 'unknown', to: [] }), unmanaged: 'killed' } as const;
 }
 

@@ -234,7 +234,13 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   /** The last contact. It found no sign that the facts have changed since they were read. */
   readonly atMs: number;
 
-  readonly system: Fact<{ readonly hostname: string; readonly os: string; readonly hasSystemd: boolean }>;
+  readonly system: Fact<{
+    readonly hostname: string;
+    readonly os: string;
+    readonly hasSystemd: boolean;
+    /** A node of Proxmox VE is shutting down or rebooting. */
+    readonly isStopping?: true;
+  }>;
   readonly clock: Fact<{ readonly nowMs: number; readonly uptimeS: number; readonly counters: LoadCounters | null }>;
   readonly load: Fact<MachineLoad>;
   readonly software: Fact<Software>;

@@ -144,6 +144,13 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'runs-for', command: 'ps -o etimes= -C corosync', after: ['services'], isExpensive: true, needs: 'corosync' },
   { name: 'now', command: 'date +%s; cat /proc/uptime', after: ['services'] },
   { name: 'system', command: 'uname -n; [ ! -d /run/systemd/system ] || echo systemd', after: ['files', 'services'] },
+  {
+    name: 'stopping',
+    command: 'systemctl is-system-running; exit 0',
+    after: ['services'],
+    isExpensive: true,
+    needs: 'proxmox',
+  },
   { name: 'installation', command: AGENT_TRACES, after: ['software', 'files', 'services'], isExpensive: true },
   { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
   { name: 'key', command: KEY_DIGEST, after: ['files'] },

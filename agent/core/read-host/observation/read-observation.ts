@@ -209,7 +209,12 @@ function readHost(read: Reader, previous: Observation | null): Host {
       hostname === ''
         ? read.failure('system')
         : known(
-            { hostname, os: read.text('os')?.trim() ?? '', hasSystemd: systemd !== undefined },
+            {
+              hostname,
+              os: read.text('os')?.trim() ?? '',
+              hasSystemd: systemd !== undefined,
+              ...(read.text('stopping')?.trim() === 'stopping' && { isStopping: true }),
+            },
             read.timeOf('system'),
           ),
     clock: Number.isFinite(seconds + uptimeS)

@@ -18,6 +18,7 @@ import { membersOf } from '../adopted/members.ts';
 import { whyRefused } from './guest-progress.ts';
 import { judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
 import { whyVolumesStay, confOf, listFullReplicas } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
+import { testMigrationNetwork } from './migration-network.ts';
 import { filesIn } from './guests.ts';
 import { serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
@@ -25,7 +26,8 @@ import type { ProxmoxState } from './state.ts';
 
 /**
  * Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes.
- * `effects`: what HA would do without its node. `targets`: what the nodes have for guests.
+ * `effects`: what HA would do without its node. `targets`: what the nodes have for guests. `unreached`: why
+ * no migration reaches a node.
  */
 export function limitsOf(
   state: ProxmoxState,
@@ -34,6 +36,7 @@ export function limitsOf(
   others: readonly string[],
   effects: readonly Effect[],
   targets: ReadonlyMap<string, NodeMeans> = new Map(),
+  unreached: ReadonlyMap<string, string> = new Map(),
 ): GuestLimits {
   const conf = readGuest(files.get(confOf(guest)) ?? '');
   const { devices, unchecked } = judgeLines(conf, guest.kind);
@@ -49,6 +52,7 @@ export function limitsOf(
   const refusals = others.map(
     (target) =>
       whyRefused(state, guest.vmid, { kind: 'move', target }) ??
+      unreached.get(target) ??
       (isOff ? null : (whyVolumesStay(files, guest, target) ?? whyNotThere(target))),
   );
   const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
@@ -80,14 +84,23 @@ export async function askProxmox(
   const others = fleet
     .cluster(clusterId)
     .members.flatMap(({ name, nodeId }) => (name === node || alongWith.includes(nodeId) ? [] : [name]));
-  const observed = describeScene(assessFacts(fleet.observed(clusterId)));
+  const facts = assessFacts(fleet.observed(clusterId));
+  const observed = describeScene(facts);
+  const unreached = await testMigrationNetwork(fleet, clusterId, facts, node, files.get('datacenter.cfg') ?? '');
   const [, shutdownPolicy] = /^ha:.*\bshutdown_policy=(\w+)/m.exec(files.get('datacenter.cfg') ?? '') ?? [];
   const scene = { ...observed, proxmox: observed.proxmox && { ...observed.proxmox, shutdownPolicy } };
   const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId, ...alongWith])));
   const limits = state.guests
     .filter((guest) => guest.node === node)
-    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects, observed.proxmox?.targets)] as const);
-  return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
+    .map(
+      (guest) =>
+        [guest.vmid, limitsOf(state, guest, files, others, effects, observed.proxmox?.targets, unreached)] as const,
+    );
+  return {
+    ...readProxmox(printed),
+    limits: Object.fromEntries(limits),
+    ...(shutdownPolicy === 'migrate' && { migratesAtShutdown: true }),
+  };
 }
 
 /**
