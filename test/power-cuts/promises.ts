@@ -127,7 +127,8 @@ export async function readPromises(scene: Scene, cut: Cut, places: Places, lostC
     const cluster = view();
     const { survives } = cluster.health;
     return [
-      readStatus(cluster, cut),
+      // The administrator has asked for these stops, so the cluster is healthy, and may-stop must announce them.
+      ...(cut.state === 'shutdown-lock' ? [] : [readStatus(cluster, cut)]),
       { source: 'tolerance', subject: { kind: 'quorum' }, said: sayIf(survives >= lostCount), words: `${survives}` },
       ...(cut.ending === 'shutdown'
         ? await readMayStop(app, cluster, idOf(cut.victim), places, lostCount > 1)
