@@ -64,6 +64,8 @@ export function findUnreported(needs: StartNeeds, means: NodeMeans, home: NodeMe
   if (needs.files.some(({ name }) => means.files?.[name] === undefined)) return 'whether the files of the guest exist';
   if (needs.cpu !== undefined && !isCpuProven(needs.cpu, means, home))
     return `whether its processor supports the CPU type ${needs.cpu}`;
+  if (needs.processors > 0 && home.hasKvm && !means.hasKvm)
+    return 'the device /dev/kvm, so virtualization may be disabled in its firmware';
   // A local volume group of the same name makes the storage active too.
   const group = needs.storages.find(({ id }) =>
     home.physicalVolumes?.[id]?.every((volume) => means.physicalVolumes?.[id]?.includes(volume) === false),

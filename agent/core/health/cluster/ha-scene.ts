@@ -105,6 +105,7 @@ function describeTarget(host: Observation): HaTarget {
       ),
       readOnlyStorages: status.storages.flatMap(({ id, isReadOnly }) => (isReadOnly ? id : [])),
       bridges: status.bridges,
+      ...(status.hasKvm && { hasKvm: true }),
       allMemory: status.memory.all,
       freeMemory: status.memory.available,
       processors: status.processors,

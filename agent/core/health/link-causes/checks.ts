@@ -184,9 +184,13 @@ const checkDuplicate: Check = (own, peer, all) => {
 const checkReplies: Check = (own, peer, all) => {
   const isUnanswered = (from: LinkEnd, to: LinkEnd): boolean =>
     from.isSending && ['FAILED', 'INCOMPLETE'].includes(neighborOf(from, to)?.state ?? '');
-  const countUnanswered = (end: LinkEnd): number => all.filter((other) => isUnanswered(other, end)).length;
+  const isAnswered = (from: LinkEnd, to: LinkEnd): boolean =>
+    from.isSending && ['REACHABLE', 'DELAY', 'STALE'].includes(neighborOf(from, to)?.state ?? '');
+  // A failed entry vanishes for moments, so the nodes that do get replies count too.
+  const rate = (end: LinkEnd): number =>
+    all.reduce((sum, other) => sum + Number(isUnanswered(other, end)) - Number(isAnswered(other, end)), 0);
   // The end that more nodes miss is the one to look at.
-  if (!isUnanswered(peer, own) || countUnanswered(own) < countUnanswered(peer)) return null;
+  if (!isUnanswered(peer, own) || rate(own) < rate(peer)) return null;
   return {
     title: `No ARP or neighbor reply comes from ${own.device}`,
     evidence: `${own.device} has a carrier and the address ${own.address}, but "ip neighbor" on other nodes shows no MAC address for it.`,

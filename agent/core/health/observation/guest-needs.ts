@@ -41,6 +41,7 @@ export interface NodeMeans {
   /** Memory and swap, in bytes. */
   readonly allMemory?: number;
   readonly processors?: number;
+  readonly hasKvm?: true;
   /** The flags of its processor. */
   readonly cpuFlags?: readonly string[];
   /** The physical volumes of each shared LVM storage. */

@@ -23,6 +23,7 @@ export interface NodeStatus {
   /** In bytes. `available` includes the cache of ZFS, which shrinks on demand. `all` includes the swap space. */
   readonly memory: { readonly available: number; readonly all: number };
   readonly processors: number;
+  readonly hasKvm?: true;
   /** Missing in older recordings, and on other architectures than x86. */
   readonly cpuFlags?: readonly string[];
 }

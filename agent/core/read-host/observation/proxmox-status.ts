@@ -20,6 +20,7 @@ grep -sH '^vg:' /run/lvm/pvs_online/*
 for path in /sys/class/net/*; do
   case ${'$'}{path##*/} in tap[0-9]*i* | veth[0-9]*i* | fwbr[0-9]* | fwpr[0-9]* | fwln[0-9]*) ;; *) echo "interface ${'$'}{path##*/}" ;; esac
 done
+[ ! -c /dev/kvm ] || echo kvm
 set -- /proc/meminfo /proc/cpuinfo /proc/mounts
 for file in /etc/fstab /proc/spl/kstat/zfs/arcstats; do [ ! -e $file ] || set -- "$@" $file; done
 awk 'FILENAME ~ /mounts/ { mounted[$2] = $4 ~ /^ro(,|$)/ ? "ro" : "rw"; next }
@@ -107,5 +108,6 @@ export function readNodeStatus(text: string): NodeStatus {
     },
     processors: fieldOf('processors'),
     ...(cpuFlags && { cpuFlags }),
+    ...(/^kvm$/m.test(text) && { hasKvm: true }),
   };
 }
