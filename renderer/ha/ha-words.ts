@@ -92,7 +92,7 @@ export function resourceWords(resource: ShownResource): ResourceWords {
     ...(last !== undefined && !isGood ? [`${last.operation} failed on ${last.node}: ${last.reason}`] : []),
     ...(last !== undefined && isGood ? [`${count(failures.length, 'failure')} recorded`] : []),
     ...(isWanted ? [] : ['stopped by an administrator']),
-    ...(isManaged ? [] : ['unmanaged']),
+    ...(isManaged ? [] : [resource.nodes.length > 1 ? 'has unmanaged instances' : 'unmanaged']),
     ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),
     ...(group === null ? [] : [`in group ${group}`]),
   ];

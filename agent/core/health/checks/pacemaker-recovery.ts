@@ -47,12 +47,18 @@ function report(cluster: PacemakerCluster, first: Casualty, all: readonly Casual
   const { lacksPromotion, node, reason, root, said } = first;
   const subjects = distinct(all.map(({ workload }) => workload.id));
   const obstacles = reason.kind === 'placement' ? reason.obstacles : [];
-  const known = describeObstacles(obstacles);
-  const summary = `${listSome(subjects)} cannot fail over from ${node}`;
+  const known = describeObstacles(obstacles, lacksPromotion);
+  // A resource on another node may depend on one that stops, or have to make room for one that moves.
+  const isElsewhere = !all.some(({ workload }) =>
+    withGuestNodes(cluster.status, [node]).some((own) => workload.nodes.includes(own)),
+  );
+  const summary = `${listSome(subjects)} ${isElsewhere ? `would stop if ${node} failed` : `cannot fail over from ${node}`}`;
   const workloads = withFate(subjects, 'unprotected');
   const evidence = quoteObstacles(cluster, obstacles);
   if (!isExplained(first)) {
-    const cause = lacksPromotion ? `promote no other instance of ${root.id}` : `start ${root.id} on no other node`;
+    const cause = lacksPromotion
+      ? `promote no other instance of ${root.id}`
+      : `${isElsewhere ? 'run' : 'start'} ${root.id} on no ${isElsewhere ? 'remaining' : 'other'} node`;
     return reportFault(pacemakerFault('no-failover'), {
       message: `${summary}: Pacemaker would ${cause}.`,
       detail: known && `Also, ${known}.`,

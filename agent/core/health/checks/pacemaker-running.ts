@@ -169,9 +169,10 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
   if (root.state === 'blocked') return explainBlocked(cluster, root);
   if (reason.kind !== 'placement') return explainOther(cluster, diagnosis, '');
   const { isComplete, obstacles } = reason;
-  if (!isComplete || obstacles.length === 0) return explainOther(cluster, diagnosis, describeObstacles(obstacles));
+  if (!isComplete || obstacles.length === 0)
+    return explainOther(cluster, diagnosis, describeObstacles(obstacles, diagnosis.lacksPromotion));
   const main = findMainObstacle(obstacles);
-  const clause = describeObstacles(obstacles);
+  const clause = describeObstacles(obstacles, diagnosis.lacksPromotion);
   const failures = main === 'fail-count' ? listFailures(cluster, root.ids) : [];
   return {
     fault: pacemakerFault(main === 'fail-count' ? main : main === 'ban' ? 'resource-banned' : 'no-eligible-node'),

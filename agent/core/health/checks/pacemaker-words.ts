@@ -46,19 +46,25 @@ const NODE_STATES: Readonly<Record<string, string>> = {
 /** crm_simulate adds the agent's exit reason in parentheses. */
 const toExitStatus = (output: string): string => output.replace(/ \(.*/, '');
 
-function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly string[]): string {
+function describeObstacle(
+  { detail, kind, resource }: Obstacle,
+  nodes: readonly string[],
+  lacksPromotion: boolean,
+): string {
   const names = listSome(nodes);
+  // The constraint may apply only to the promoted role, and the resource may be running there.
+  const off = lacksPromotion ? 'from being promoted on' : 'off';
   const clauses = {
     'fail-count': `${resource} has reached its failure limit on ${names}`,
     // eslint-disable-next-line local/no-parsed-sentence -- The detail of a probe is the output of crm_simulate.
     probe: `the probe of ${resource} on ${names} has answered "${toExitStatus(detail)}"`,
     ban: `${resource} is banned from ${names}`,
-    condition: `the rule ${detail} keeps ${resource} off ${names}`,
+    condition: `the rule ${detail} keeps ${resource} ${off} ${names}`,
     unavailable: `${names} ${isOrAre(nodes)} ${NODE_STATES[detail] ?? detail}`,
     constraint:
       detail === OPT_IN
         ? `${OPT_IN} is set and no constraint allows ${resource} on ${names}`
-        : `constraints keep ${resource} off ${names}`,
+        : `constraints keep ${resource} ${off} ${names}`,
   };
   return clauses[kind];
 }
@@ -72,10 +78,10 @@ export function keyOfObstacle({ detail, kind, resource }: Obstacle): string {
 }
 
 /** Returns a clause without a full stop. It begins with the obstacles that are easiest to remove. */
-export function describeObstacles(obstacles: readonly Obstacle[]): string {
+export function describeObstacles(obstacles: readonly Obstacle[], lacksPromotion: boolean): string {
   const sorted = obstacles.toSorted((a, b) => OBSTACLES.indexOf(a.kind) - OBSTACLES.indexOf(b.kind));
   const clauses = [...Map.groupBy(sorted, keyOfObstacle).values()].flatMap((same) =>
-    same.slice(0, 1).map((first) => describeObstacle(first, distinct(same.map(({ node }) => node)))),
+    same.slice(0, 1).map((first) => describeObstacle(first, distinct(same.map(({ node }) => node)), lacksPromotion)),
   );
   return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
 }

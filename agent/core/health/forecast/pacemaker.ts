@@ -58,8 +58,9 @@ function compare(workload: Workload, after: Outcome): ResourcePrediction | null 
   return after.startedOn.length > 0 ? { ...own, fate: 'restarts', to: after.startedOn } : null;
 }
 
-function explainStop({ reason }: Diagnosis): Pick<Effect, 'reason'> {
-  const clause = reason.kind === 'placement' && reason.isComplete ? describeObstacles(reason.obstacles) : '';
+function explainStop({ lacksPromotion, reason }: Diagnosis): Pick<Effect, 'reason'> {
+  const clause =
+    reason.kind === 'placement' && reason.isComplete ? describeObstacles(reason.obstacles, lacksPromotion) : '';
   if (reason.kind === 'unmanaged') return { reason: 'Pacemaker does not manage it.' };
   return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
 }
@@ -218,11 +219,16 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost) ?? [])
     : touched.flatMap((workload) => predict(workload) ?? []);
   const assumed = fencing === null ? transition.fenced : [];
-  const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
   const lock = isShutdown && !loss.isDrained ? evidence.shutdownLock : null;
   const checked = withTies(predictions, transition, scene, spare).map((own) =>
     checkTargets(checkLock(own, failed, lock), spare, checkTarget),
   );
   const resources = spreadLacks(checked, scene);
+  const hopes = [
+    ...(assumed.length === 0 ? [] : [`the fencing of ${assumed.join(', ')}`]),
+    ...(resources.some(({ to }) => to.length > 0) ? ['each start'] : []),
+  ];
+  const assumption =
+    hopes.length === 0 ? '' : ` It assumes that ${hopes.join(' and ')} succeed${hopes.length > 1 ? '' : 's'}.`;
   return { resources, basis: `Predicted by crm_simulate.${assumption}${describeTies(resources, transition, spare)}` };
 }

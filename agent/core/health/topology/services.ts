@@ -72,7 +72,10 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
       if (!nodes.includes(name) || resource?.isFenceDevice === true) return [];
       // The state of a clone is that of its worst instance, which may be on another node.
       const change = resource?.isClone === false && resource.state !== 'running' ? resource.state : null;
-      const unmanaged = resource?.isManaged === false && !status.isPaused ? 'unmanaged' : null;
+      const unmanaged =
+        resource?.isManaged === false && (resource.unmanagedOn?.includes(name) ?? true) && !status.isPaused
+          ? 'unmanaged'
+          : null;
       return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged) };
     });
     const observe = (node: string): Observation | null =>
