@@ -190,6 +190,7 @@ export const FAULT_IDS = [
   'storage-inactive',
   'store-failed',
   'stranded',
+  'surplus-votes',
   'swapped-cables',
   'time-service',
   'time-zones',

@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { formatTargets, type Effect } from '../health/forecast/effects.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
-import { reportKilledGuests, reportKilledResources } from './killed.ts';
+import { reportBlockedStops, reportKilledGuests, reportKilledResources } from './killed.ts';
 import { costs, fact, prevents, type StopFinding } from './reasons.ts';
 import { spread } from './spread.ts';
 
@@ -92,7 +92,10 @@ export function killedGuests(facts: StopFacts, node: string): StopFinding[] {
 
 function killedResources(pacemaker: StopFacts['pacemaker'], node: string): StopFinding[] {
   const effects = typeof pacemaker === 'string' ? [] : (pacemaker ?? []);
-  const ids = effects.flatMap(({ name, unmanaged }) => (unmanaged === 'killed' ? name : []));
+  const listIds = (wanted: Effect['unmanaged']): string[] =>
+    effects.flatMap(({ name, unmanaged }) => (unmanaged === wanted ? name : []));
+  const [ids, blocked] = [listIds('killed'), listIds('blocked')];
+  if (blocked.length > 0) return [reportBlockedStops(blocked, [...ids, ...listIds('stopped')], node)];
   return ids.length === 0 ? [] : [reportKilledResources(ids, node)];
 }
 

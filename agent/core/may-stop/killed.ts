@@ -43,6 +43,18 @@ export function reportKilledGuests(
   );
 }
 
+export const reportBlockedStops = (
+  blocked: readonly string[],
+  unmanaged: readonly string[],
+  node: string,
+): StopFinding =>
+  prevents(
+    'killed',
+    'the shutdown would hang',
+    `Pacemaker must stop ${listed(blocked)} before it leaves ${node}, and waits for ${listed(unmanaged)}, which it does not manage.`,
+    `Manage ${listed(unmanaged)} again first.`,
+  );
+
 export function reportKilledResources(ids: readonly string[], node: string): StopFinding {
   const isOne = ids.length === 1;
   const them = isOne ? 'it' : 'them';

@@ -73,6 +73,12 @@ const FENCE_LOGIN: PcsProof = {
   verify: async (rig) => void (await runOnAll(rig, 'stonith_admin --query power')),
 };
 
+const SURPLUS_VOTES: PcsProof = {
+  faults: ['surplus-votes'],
+  provoke: async (rig) => void (await run(rig, 'corosync-quorumtool -e 5')),
+  verify: (rig) => check(rig, `corosync-quorumtool -s | grep -q '^Quorum: *2'`),
+};
+
 const PAST_FAILURE: PcsProof = {
   faults: ['last-fencing-failed'],
   async provoke(rig) {
@@ -250,7 +256,8 @@ ${INSTALL_AGENT}`);
 
 export const PROOFS: readonly (readonly PcsProof[])[] = [
   [FENCING_FAILED],
-  [FENCE_LOGIN, PAST_FAILURE, HOST_LIST, FENCE_DEVICE, PCSD_STOPPED],
+  [FENCE_LOGIN, SURPLUS_VOTES],
+  [PAST_FAILURE, HOST_LIST, FENCE_DEVICE, PCSD_STOPPED],
   [FENCING_DISABLED, PCSD_TOKENS, ORDER_LOOP],
   [PCSD_ADDRESS, EXCLUDED],
   [AWAITING_FENCING],

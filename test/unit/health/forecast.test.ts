@@ -76,6 +76,20 @@ test('shutdown-lock keeps the resources of a node that shuts down, unless it is 
   assert.deepEqual([shutdownOf([1]), drainOf([1]), { nodeIds: [1] }].map(fateOf), ['stops', 'moves', 'moves']);
 });
 
+test('an unmanaged resource blocks the stop of one that it is ordered after', () => {
+  const resources = [POWER, SHOP, WEB];
+  const monitor = formatMonitor(resources).replace(/(<resource id="web" [^>]*)managed="true"/, '$1managed="false"');
+  const cib = formatCib(resources).replace('</configuration>', ORDER);
+  const scene = describeScene(assessAnswers({ monitor, cib, scheduler: SCHEDULER }).facts);
+  const { forecast, status } = scene.pacemaker ?? assert.fail();
+  const transition = { ...(forecast?.losses['db1'] ?? assert.fail()), fenced: [] };
+  const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([1]), { status, transition }));
+  const details = { pacemaker: effects, free: {}, ownStorages: {} };
+  const answer = mayStop(stopFacts({ cluster: scene.cluster, guests: [], details }, 1, 'off'));
+  assert.equal(answer.headline, 'No: the shutdown would hang');
+  assert.doesNotMatch(answer.findings.map(({ message }) => message).join(), /moves/);
+});
+
 test('nothing moves while the fence device is broken', () => {
   const broken = assess({ power: { ...POWER, node: null, failedStarts: ['db1', 'db2', 'db3'] } });
   assert.match(

@@ -8,6 +8,7 @@ import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
 import type { Partition } from '../cluster/partitions.ts';
 import { corosyncMajorOf, managerOfHost, hasAgent } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
+import { confOf } from './on-demand.ts';
 import { toReturnRemedy } from './return-advice.ts';
 import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
 
@@ -122,6 +123,39 @@ export const PARTITION_FAULTS: readonly Fault[] = [
           text: '',
           byHand:
             'Set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.',
+        },
+      };
+    },
+  },
+  {
+    check: 'quorum',
+    needs: ['engine', 'diskConf'],
+    id: 'surplus-votes',
+    severity: 'warning',
+    impact: 'redundancy',
+    during: ['membership', 'restart'],
+    explains: ['no-node-left'],
+    explanation:
+      'All nodes are online, but the cluster expects more votes than they have. Corosync keeps the highest number that it has seen.',
+    fixSummary: '*Repair* lowers the expected votes to those of the nodes.',
+    find(hosts, { cluster }) {
+      const { expectedVotes, quorate, totalVotes, witness } = cluster.quorum;
+      const [host] = hosts.filter(({ observation }) => observation.diskConf.state === 'known');
+      const isWhole = quorate && !cluster.isPartial && cluster.nodes.every(({ state }) => state !== 'absent');
+      if (host === undefined || !isWhole || cluster.witnessAway || totalVotes >= expectedVotes) return [];
+      const { nodelist, quorum } = confOf(host);
+      // The file itself may ask for these votes.
+      const lacksWitness = quorum.device !== null && !witness?.votes;
+      if (lacksWitness || quorum.expectedVotes !== null || nodelist.length !== cluster.nodes.length) return [];
+      const command = hasAgent(host.observation)
+        ? `pvecm expected ${totalVotes}`
+        : `corosync-quorumtool -e ${totalVotes}`;
+      return {
+        message: `The cluster expects ${expectedVotes} votes, but corosync.conf has only ${totalVotes}.`,
+        summary: 'Too many expected votes',
+        remedy: {
+          text: 'Lower the expected votes. This is safe while all nodes are online.',
+          steps: [{ node: host.name, title: `Expect ${totalVotes} votes`, command }],
         },
       };
     },

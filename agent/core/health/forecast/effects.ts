@@ -20,8 +20,9 @@ export interface Effect {
   readonly to: readonly string[];
   /** A sentence. */
   readonly reason?: string;
-  /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either. */
-  readonly unmanaged?: 'stopped' | 'killed';
+  /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either.
+   * `blocked`: it is managed, but must stop after an unmanaged resource, so the shutdown hangs. */
+  readonly unmanaged?: 'stopped' | 'killed' | 'blocked';
 }
 
 export interface FailureForecast {

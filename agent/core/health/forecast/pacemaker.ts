@@ -152,6 +152,22 @@ function markUnmanaged(workload: Workload, prediction: ResourcePrediction | null
   return { ...(prediction ?? { name, workload, fate: 'unknown', to: [] }), unmanaged: 'killed' } as const;
 }
 
+/** A resource stops only after those that are ordered after it. The simulation removes the node, and so misses that. */
+function markBlocked(predictions: readonly ResourcePrediction[], scene: Scene): readonly ResourcePrediction[] {
+  const isUnmanaged = ({ unmanagedOn = [] }: Workload): boolean =>
+    unmanagedOn.some((node) => scene.lost.includes(node));
+  const waiting = new Set(scene.workloads.filter(isUnmanaged));
+  for (const own of waiting)
+    for (const { id, kind, other } of listNeeds(scene, own, false))
+      if (kind === 'after' || id === '') waiting.add(other);
+  return predictions.map((own) => {
+    const { workload } = own;
+    const isBlocked =
+      waiting.has(workload) && !isUnmanaged(workload) && workload.nodes.some((node) => scene.lost.includes(node));
+    return isBlocked ? { ...own, fate: 'unknown', to: [], unmanaged: 'blocked' } : own;
+  });
+}
+
 /** The simulation takes every fencing for a success, but the real recovery waits for it. */
 function checkFencing({ failed }: PacemakerLoss, { fenced }: Transition, evidence: PacemakerEvidence) {
   const lacks = failed.flatMap((node) => (fenced.includes(node) && evidence.checkFencing(node)) || []);
@@ -223,7 +239,7 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
   const checked = withTies(predictions, transition, scene, spare).map((own) =>
     checkTargets(checkLock(own, failed, lock), spare, checkTarget),
   );
-  const resources = spreadLacks(checked, scene);
+  const resources = spreadLacks(isShutdown && !loss.isDrained ? markBlocked(checked, scene) : checked, scene);
   const hopes = [
     ...(assumed.length === 0 ? [] : [`the fencing of ${assumed.join(', ')}`]),
     ...(resources.some(({ to }) => to.length > 0) ? ['each start'] : []),
