@@ -79,9 +79,10 @@ type GuestHa = NonNullable<StopGuest['ha']>;
 
 const UNKNOWN: Omit<GuestHa, 'by'> = { fate: 'unknown' };
 
-const toHa = (by: GuestHa['by'], { fate, reason }: Omit<GuestHa, 'by'>): GuestHa => ({
+const toHa = (by: GuestHa['by'], { fate, reason, to = [] }: Omit<GuestHa, 'by'>): GuestHa => ({
   by,
   fate,
+  ...(to.length > 0 && { to }),
   ...(reason !== undefined && { reason }),
 });
 
@@ -97,7 +98,14 @@ function guestsOf(
   return own.map((guest): StopGuest => {
     const { haState, memory, name, state, vmid } = guest;
     const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
-    const { barred = [], recovery = UNKNOWN, replicas, unchecked, unmovable = null } = details?.limits?.[vmid] ?? {};
+    const {
+      barred = [],
+      obstacles,
+      recovery = UNKNOWN,
+      replicas,
+      unchecked,
+      unmovable = null,
+    } = details?.limits?.[vmid] ?? {};
     return {
       vmid,
       name,
@@ -109,6 +117,7 @@ function guestsOf(
       ...(replicas !== undefined && { replicas }),
       ...(unchecked !== undefined && { unchecked }),
       ...(barred.length > 0 && { barred }),
+      ...(obstacles !== undefined && { obstacles }),
       ...(haState === 'started' && { ha: toHa('Proxmox VE HA', recovery) }),
     };
   });

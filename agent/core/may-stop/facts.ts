@@ -21,11 +21,14 @@ export interface StopGuest {
   /** Storages of its disks that no other node has; missing when unknown. */
   readonly ownStorages?: readonly string[];
   /** The HA manager of the guest, and the forecast for it. Missing for a guest without HA. */
-  readonly ha?: { readonly by: 'Pacemaker' | 'Proxmox VE HA' } & Pick<Effect, 'fate' | 'reason'>;
+  readonly ha?: { readonly by: 'Pacemaker' | 'Proxmox VE HA' } & Pick<Effect, 'fate' | 'reason'> &
+    Partial<Pick<Effect, 'to'>>;
   /** Why it can migrate to no node, as a sentence. Missing when it can, and when that is unknown. */
   readonly unmovable?: string;
   /** Nodes to which it must not migrate. */
   readonly barred?: readonly string[];
+  /** Why a migration to a node would fail, whatever the HA rules say, by the name of the node. */
+  readonly obstacles?: Readonly<Record<string, string>>;
   /** The nodes that have a replica of all its local disks. */
   readonly replicas?: readonly string[];
   /** The keys of the lines of its file that are not known to work on another node. */
@@ -39,7 +42,7 @@ export interface NodeRoom {
   readonly free: number | null;
 }
 
-export interface GuestLimits extends Pick<StopGuest, 'replicas' | 'unchecked'> {
+export interface GuestLimits extends Pick<StopGuest, 'obstacles' | 'replicas' | 'unchecked'> {
   /** Why it can migrate to no node, as a sentence; null when it can. */
   readonly unmovable: string | null;
   /** The nodes to which HA would not migrate it for good. */

@@ -3,7 +3,8 @@ import { listed } from '../conf/named-node.ts';
 import { formatTargets, type Effect } from '../health/forecast/effects.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { reportBlockedStops, reportKilledGuests, reportKilledResources } from './killed.ts';
-import { costs, fact, prevents, type StopFinding } from './reasons.ts';
+import { reportMigrations } from './migrations.ts';
+import { costs, fact, type StopFinding } from './reasons.ts';
 import { spread } from './spread.ts';
 
 const MAX_NAMES = 5;
@@ -41,39 +42,9 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   const rest = spared.filter((guest) => !migrating.includes(guest));
   return [
     ...killed,
-    ...migratingGuests(facts, migrating, name),
+    ...reportMigrations(facts, migrating, name, formatGuests),
     ...stoppingGuests(facts, rest, name, hasQuorum),
     ...services,
-  ];
-}
-
-/** With the shutdown policy "migrate", pve-ha-lrm waits without a time limit until its last guest has left. */
-function migratingGuests({ rooms }: StopFacts, guests: readonly StopGuest[], name: string): StopFinding[] {
-  const groupOf = ({ barred = [], ha, unmovable }: StopGuest) => {
-    if (unmovable !== undefined || rooms.every(({ node }) => barred.includes(node))) return 'stuck';
-    return ha?.fate === 'moves' && rooms.every(({ node }) => !barred.includes(node)) ? 'free' : 'doubtful';
-  };
-  const { doubtful = [], free = [], stuck = [] } = Object.groupBy(guests, groupOf);
-  const waits = (some: readonly StopGuest[]): string =>
-    `The shutdown policy is "migrate", so ${name} does not power off until HA has migrated ${formatGuests(some)}.`;
-  return [
-    ...(stuck.length === 0
-      ? []
-      : [
-          prevents(
-            'guests',
-            'the shutdown would hang',
-            waits(stuck),
-            'Make the migration possible, or shut these guests down first.',
-          ),
-          ...unmovableFindings(stuck),
-        ]),
-    ...(doubtful.length === 0
-      ? []
-      : [costs('guests', 'the shutdown may hang', `${waits(doubtful)} That may fail on the node that HA chooses.`)]),
-    ...(free.length === 0
-      ? []
-      : [fact('guests', `Proxmox VE HA migrates ${formatGuests(free)} before ${name} powers off.`)]),
   ];
 }
 

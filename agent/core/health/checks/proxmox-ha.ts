@@ -101,6 +101,7 @@ const findDeadLrms = (facts: Facts, { deadLrms, source }: HaScene, named: readon
   [...deadLrms].flatMap(([name, state]) => {
     if (named.includes(name)) return [];
     const host = listProxmoxNodes(facts).find((node) => node.name === name);
+    if (valueOf(host?.observation.system)?.isStopping) return [];
     const isStopped = state === 'stopped';
     const sign = isStopped
       ? { node: name, text: 'pve-ha-lrm.service is not active.' }

@@ -49,19 +49,24 @@ export function limitsOf(
   const isOff = guest.state === 'off';
   const blocking = devices.filter(({ isMapped }) => !isMapped || !isOff).map(({ key }) => key);
   // Proxmox VE migrates more volumes of a guest that is off.
+  const findObstacle = (target: string): string | null =>
+    unreached.get(target) ?? (isOff ? null : (whyVolumesStay(files, guest, target) ?? whyNotThere(target)));
   const refusals = others.map(
-    (target) =>
-      whyRefused(state, guest.vmid, { kind: 'move', target }) ??
-      unreached.get(target) ??
-      (isOff ? null : (whyVolumesStay(files, guest, target) ?? whyNotThere(target))),
+    (target) => whyRefused(state, guest.vmid, { kind: 'move', target }) ?? findObstacle(target),
   );
   const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
-  const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
+  const ofLock = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
+  const ofGuest = blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : ofLock;
+  const obstacles = others.flatMap((target) => {
+    const reason = ofGuest ?? findObstacle(target);
+    return reason === null ? [] : [[target, reason] as const];
+  });
   const replicas = listFullReplicas(files, guest).filter((node) => others.includes(node));
   const { sid } = serviceOfGuest(state.ha, guest.vmid) ?? {};
   const recovery = effects.find(({ name }) => name === sid);
   return {
-    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
+    unmovable: ofGuest ?? ofNodes,
+    ...(obstacles.length > 0 && { obstacles: Object.fromEntries(obstacles) }),
     barred: others.filter((_, index) => refusals[index] !== null),
     ...(recovery !== undefined && { recovery }),
     ...(replicas.length > 0 && { replicas }),
