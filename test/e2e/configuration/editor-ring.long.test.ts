@@ -239,7 +239,7 @@ test('Ctrl+G goes to a line, and a longer token there shows the timeline before 
   await open(THREE);
   await goToLine('totem {');
   await page.keyboard.insertText('\n  token: 10000');
-  await says('timeline-membership', /7–9 s\s*21–24 s/);
+  await says('timeline-membership', /7\.3–8\.1 s\s*21–24 s/);
   await look('timeline');
 });
 

@@ -84,7 +84,7 @@ const listSteps = (text: string, more: Partial<ConfFacts>): string[] =>
 
 test('the timeline ends where the cluster would get stuck', () => {
   const untilMembership = listSteps(THREE, { fencing: DISKLESS }).slice(0, 2);
-  assert.deepEqual(untilMembership, ['detection 2–4 s', 'membership 7–9 s']);
+  assert.deepEqual(untilMembership, ['detection 2.9–3.7 s', 'membership 7.3–8.1 s']);
   for (const fencing of [{ ...DISKLESS, sbd: null }, { manager: 'proxmox', hasResources: false } as const])
     assert.deepEqual(listSteps(THREE, { fencing }), untilMembership);
   assert.equal(listSteps(confOf([1, 1]), { fencing: DISKLESS }).length, 2);

@@ -212,7 +212,8 @@ export function buildTimeline(text: string, facts: ConfFacts): FailureTimeline |
 /** `8–12 s`. The range is rounded outwards, so that it holds what the exact one holds. */
 export function formatSpan(span: Span | null): string {
   if (span === null) return 'never';
-  const scale = span.latestS < 3 ? 10 : 1;
+  // On an axis of a few seconds, whole seconds would label a much wider range than the bar shows.
+  const scale = span.latestS < 10 ? 10 : 1;
   const from = Math.floor(span.earliestS * scale) / scale;
   const to = Math.ceil(span.latestS * scale) / scale;
   return from === to ? `${to} s` : `${from}–${to} s`;
