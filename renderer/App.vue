@@ -1,13 +1,15 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
-import { computed, defineAsyncComponent, ref, type Component } from 'vue';
+import { computed, defineAsyncComponent, provide, ref, type Component } from 'vue';
 import StoppedTrialBar from './apply/StoppedTrialBar.vue';
 import TrialBar from './apply/TrialBar.vue';
 import CaptureBar from './shell/CaptureBar.vue';
 import NotInCapture from './captures/NotInCapture.vue';
+import { LIVE_MENUS } from './configuration/canvas/part-menu.ts';
 import FileDialogs from './configuration/document/FileDialogs.vue';
+import DraftDialogs from './configuration/DraftDialogs.vue';
 import { loadConfigurationScreen } from './configuration/load-screen.ts';
-import { isFileInWindow } from './configuration/local-file.ts';
+import { isFileInWindow, useLocalConf } from './configuration/local-file.ts';
 import { silentSince } from './connection/freshness.ts';
 import { useConsoles } from './console/consoles.ts';
 import DemoBar from './demo/DemoBar.vue';
@@ -32,6 +34,9 @@ import { useDialogs } from './stores/dialogs.ts';
 import { useFleet } from './stores/fleet.ts';
 import { useTheme } from './stores/theme.ts';
 import FileIntake from './intake/FileIntake.vue';
+import { clusterEntries } from './topology/cluster-menu.ts';
+import { linkEntries } from './topology/link-menu.ts';
+import { nodeEntries } from './topology/node-menu.ts';
 import TopologyScreen from './topology/TopologyScreen.vue';
 import Toasts from './ui/Toasts.vue';
 
@@ -48,6 +53,7 @@ const dialogs = useDialogs();
 const hasStarted = ref(false);
 setTimeout(() => (hasStarted.value = true), DIALOGS_LOAD_AFTER_MS);
 useTheme();
+provide(LIVE_MENUS, { clusterEntries, linkEntries, nodeEntries });
 
 const screens: Record<Screen, Component> = {
   overview: lazyScreen(() => import('./overview/OverviewScreen.vue')),
@@ -62,7 +68,8 @@ const screens: Record<Screen, Component> = {
   hosts: lazyScreen(() => import('./hosts/HostsScreen.vue')),
   node: lazyScreen(() => import('./node/NodeScreen.vue')),
 };
-const screen = computed(() => screens[route.value.screen]);
+const local = useLocalConf();
+const screen = computed(() => (local.isOnTopology ? 'configuration' : route.value.screen));
 /** The nodes of a lab without root are processes of the user. */
 const isRootless = computed(
   () => fleet.lab?.canCut === false && fleet.cluster?.members.some(({ hostId }) => fleet.host(hostId)?.lab) === true,
@@ -125,7 +132,7 @@ const isOld = computed(
           <KeepAlive :include="['ConfigurationScreen', 'FilesScreen']">
             <NeedsRoot v-if="unserved !== null" :screen="unserved" />
             <NotInCapture v-else-if="needsConnection" />
-            <component :is="screen" v-else :key="route.screen" />
+            <component :is="screens[screen]" v-else :key="screen" />
           </KeepAlive>
         </div>
         <ConsolePanel v-if="consoles.tabs.length > 0" />
@@ -133,6 +140,10 @@ const isOld = computed(
       </main>
       <HelpPanel v-if="helpOpen" />
       <AppDialogs v-if="hasStarted || dialogs.current !== null" />
+      <DraftDialogs
+        v-if="fleet.cluster !== null && (screen === 'topology' || screen === 'configuration')"
+        :cluster="fleet.cluster"
+      />
       <FileDialogs />
       <Overlays />
       <FileIntake />

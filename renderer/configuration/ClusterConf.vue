@@ -1,23 +1,15 @@
 <script setup lang="ts">
 import { FileX, History, RotateCcw, Send } from '@lucide/vue';
-import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import { storeToRefs } from 'pinia';
+import { computed, useTemplateRef, watch } from 'vue';
 import { BUNDLED } from '../../agent/core/conf/engines.ts';
-import {
-  isOldDialect,
-  reviewChange,
-  withoutVersion,
-  type Machine,
-  type ReviewFacts,
-} from '../../agent/core/conf/index.ts';
+import { isOldDialect } from '../../agent/core/conf/index.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import ApplyDialog from '../apply/ApplyDialog.vue';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';
-import { knownFactsOf } from '../apply/known-facts.ts';
-import { describeRollbacks, rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
+import { whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
 import { onOfferedConf } from '../routing/set-aside-link.ts';
-import { useDialogs } from '../stores/dialogs.ts';
 import { canRepair, offerRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
@@ -27,77 +19,36 @@ import Loading from '../ui/Loading.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import { steady } from '../ui/steady.ts';
 import { isOnTrial } from '../words/trial-words.ts';
+import { useClusterDraft } from './cluster-draft.ts';
 import ComparePane from './ComparePane.vue';
 import ConfEditor from './ConfEditor.vue';
 import { useClusterFiles } from './document/cluster-files.ts';
-import { announced } from './edit-state.ts';
-import { followHistory } from './history.ts';
 import { LOCAL_FILE } from './local-file.ts';
-import { followMachines } from './machines.ts';
-import JoinNodeDialog from './membership/JoinNodeDialog.vue';
 import ProcedureButtons from './membership/ProcedureButtons.vue';
-import { useProcedures } from './membership/procedures.ts';
 import NodeVersions from './NodeVersions.vue';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
 import OvertakenEdit from './OvertakenEdit.vue';
-import { useClusterProfile } from './profile.ts';
 import RejectedConf from './RejectedConf.vue';
 import { useConfEditor } from './store.ts';
 
 /** Edits the corosync.conf of a cluster, and applies it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 
-const dialogs = useDialogs();
 const store = useConfEditor();
-const procedures = useProcedures();
+const draft = useClusterDraft();
 const { send } = store;
+const { against, facts, history, machines, opened, profile, raised, review, rollback, text, undoKey, whyNotApply } =
+  storeToRefs(draft);
 const view = computed(() => store.view);
-const opened = computed(() => view.value?.opened ?? null);
-const text = computed({ get: () => view.value?.text ?? '', set: (typed) => send({ kind: 'typed', text: typed }) });
-const origin = computed(() => view.value?.origin ?? '');
-const changed = computed(() => view.value?.isChanged === true);
+const changed = computed(() => draft.isChanged);
 /** The text differs from the cluster's file, also while its apply is on the way. */
 const differs = computed(() => changed.value || view.value?.isSent === true);
-const raised = computed(() => (view.value === null ? { text: '', version: 0 } : announced(view.value)));
-/** Only the user's changes are counted and checked, and not what somebody else has changed meanwhile. */
-const against = computed(() => (store.overtaken === null ? (opened.value?.file.text ?? '') : origin.value));
-const machines = shallowRef<readonly Machine[]>([]);
-followMachines(machines, () => ({
-  clusterId: opened.value?.clusterId ?? null,
-  text: text.value,
-  running: opened.value?.file.text ?? '',
-  isChanged: changed.value,
-}));
-/** A snapshot comes every second, and most change none of these facts. */
-const known = steady(() => knownFactsOf(cluster));
-const profile = useClusterProfile(() => cluster.id);
-const facts = computed((): ReviewFacts => ({
-  ...known.value,
-  running: against.value,
-  raisesVersion: true,
-  profile: profile.value || undefined,
-}));
 const onTrial = computed(() => isOnTrial(cluster));
-const history = followHistory(() => ({ cluster, opened: opened.value, isChanged: changed.value }));
-const review = computed(() => reviewChange(text.value, { ...facts.value, machines: machines.value }));
-const rollback = computed(() =>
-  changed.value && !onTrial.value && review.value.isComplete
-    ? rollbackCause(history.value, text.value, cluster.applyCheck === undefined)
-    : null,
-);
-const shownReview = computed(() => ({
-  ...review.value,
-  problems: [...(rollback.value?.diagnostics ?? []), ...review.value.problems],
-}));
-const errors = computed(() => shownReview.value.problems.filter(({ severity }) => severity === 'error').length);
 const offersProcedures = computed(
   () => changed.value && store.overtaken === null && !store.isProcedureRunning && review.value.isComplete,
 );
-/** Undo must not bring back the settings of another file. */
-const undoKey = computed(() => withoutVersion(origin.value));
 
-const showApply = ref(false);
 /** Part of the address, so that other pages lead to it. */
 const showHistory = computed({
   get: () => route.value.screen === 'configuration' && route.value.query['history'] !== undefined,
@@ -124,19 +75,6 @@ const stuckRepair = computed(() =>
     : repair.value,
 );
 const isStuck = computed(() => readOnly.value && !onTrial.value && cluster.adopted?.readOnly === undefined);
-const whyNotApply = computed(() => {
-  if (cluster.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
-  if (view.value?.isSent === true) return 'Your edit is being applied.';
-  if (!changed.value) return 'No changes to apply.';
-  if (errors.value > 0) return 'Fix the errors first.';
-  if (onTrial.value || cluster.apply !== null)
-    return 'Another change is waiting for confirmation. Keep it or roll it back first.';
-  if (readOnly.value) return 'The cluster is read-only.';
-  if (store.failure !== null) return 'The cluster’s corosync.conf cannot currently be read.';
-  if (store.isProcedureRunning) return 'Wait until the running procedure has finished.';
-  if (store.overtaken !== null) return 'Someone else changed the file. Merge or discard your edit first.';
-  return null;
-});
 const rejectedConf = computed(() => (onTrial.value ? null : cluster.rejectedConf));
 /** Without quorum each node rolls back by its own clock, and /etc/pve keeps the file of the trial. */
 const runsInstead = computed(() => {
@@ -166,7 +104,7 @@ const { importFile, importText } = useClusterFiles({
     text: raised.value.text,
     whyNotApply: whyNotApply.value,
   }),
-  review: apply,
+  review: draft.openReview,
   setText: (imported) => (text.value = imported),
 });
 
@@ -178,25 +116,11 @@ async function loadVersion(old: string): Promise<void> {
 
 onOfferedConf(loadVersion, () => opened.value !== null && editor.value !== null);
 
-function apply(): void {
-  // An apply that was refused elsewhere has used up a version, and has changed nothing else.
-  send({ kind: 'cluster-changed' });
-  showApply.value = true;
-}
-onAsked('apply', apply, () => whyNotApply.value === null);
-// The banner then says what has happened.
-watch([() => store.overtaken !== null, () => cluster.id], () => (showApply.value = false));
-
+onAsked('apply', draft.openReview, () => whyNotApply.value === null);
 watch(
-  () => cluster.id,
-  () => (procedures.joinRequest = null),
+  () => view.value?.isSent,
+  (isSent) => isSent && editor.value?.leaveComparison(),
 );
-
-function started(planned: string): void {
-  send({ kind: 'apply-started', text: planned });
-  showApply.value = false;
-  editor.value?.leaveComparison();
-}
 
 /** An address can name a setting, `#/configuration/totem.token`, a line, or a view. A file that is read again changes no view. */
 watch(
@@ -235,7 +159,7 @@ watch(
         :disabled="whyNotApply !== null"
         :title="whyNotApply ?? 'Review the plan before anything is written'"
         data-testid="apply"
-        @click="apply()"
+        @click="draft.openReview()"
       >
         Apply…
       </Button>
@@ -303,53 +227,21 @@ watch(
         v-model:profile="profile"
         :origin="against"
         :facts="facts"
-        :review="shownReview"
+        :review="review"
         :file-key="opened.clusterId"
         :undo-key="undoKey"
+        :list-earlier="draft.listEarlier"
         :cluster="cluster"
         :machines="machines"
         :version="versionStep"
       >
         <template #compare><ComparePane :opened="opened" :edit="differs ? raised.text : null" /></template>
         <template #procedures>
-          <ProcedureButtons v-if="offersProcedures" :cluster="cluster" :running="origin" :draft="text" />
+          <ProcedureButtons v-if="offersProcedures" :cluster="cluster" :running="view.origin" :draft="text" />
         </template>
         <template #status><NodeVersions :cluster="cluster" :version="version" /></template>
-        <template #link="{ link, close }">
-          <Button
-            v-if="cluster.capabilities.changeLive"
-            size="s"
-            :disabled="readOnly || changed"
-            :title="changed ? 'Apply or discard your edit first.' : 'Step by step, while the cluster keeps running'"
-            data-testid="open-addresses"
-            @click="(close(), dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }))"
-          >
-            Change addresses live…
-          </Button>
-        </template>
       </ConfEditor>
     </div>
-    <ApplyDialog
-      v-if="showApply && opened !== null"
-      :cluster="cluster"
-      :text="raised.text"
-      :current="opened.file.text"
-      :digest="opened.file.digest"
-      :machines="machines"
-      :profile="facts.profile"
-      :problems="shownReview.problems"
-      :rollbacks="describeRollbacks(history, opened.file.text, text)"
-      @started="started"
-      @close="showApply = false"
-    />
-    <JoinNodeDialog
-      v-if="procedures.joinRequest !== null && opened !== null"
-      v-model:draft="text"
-      :cluster="cluster"
-      :running="opened.file.text"
-      :typed="procedures.joinRequest.typed"
-      @close="procedures.joinRequest = null"
-    />
     <ConfHistoryDialog
       v-if="showHistory"
       :cluster-id="cluster.id"

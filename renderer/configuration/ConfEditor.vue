@@ -5,14 +5,13 @@ import { applyEdits, setConfigVersion } from '../../agent/core/conf/index.ts';
 import type { Diagnostic, Machine, Review, ReviewFacts } from '../../agent/core/conf/index.ts';
 import { PROFILE_IDS, PROFILES, type ProfileId } from '../../agent/core/conf/profiles.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { machinesOf } from '../addresses/address-offers.ts';
 import ChangeList from '../apply/ChangeList.vue';
 import ConsequenceList from '../apply/ConsequenceList.vue';
 import ExportPlanMenu from '../apply/ExportPlanMenu.vue';
 import FailureTimeline from '../apply/FailureTimeline.vue';
 import EditorPane from '../editor/EditorPane.vue';
 import ProblemList from '../editor/ProblemList.vue';
-import { useFleet } from '../stores/fleet.ts';
+import { route } from '../routing/route.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
@@ -21,10 +20,9 @@ import AdviceList from './AdviceList.vue';
 import { useDraftAnalysis } from './draft-analysis.ts';
 import EditorPanes from './EditorPanes.vue';
 import FormPane from './form/FormPane.vue';
-import { partsAt, type RingPart } from './picture/draft-ring.ts';
-import DraftEffects from './picture/DraftEffects.vue';
-import { findLinkFaults } from './picture/live-links.ts';
-import RingPicture from './picture/RingPicture.vue';
+import { partsAt, type RingPart } from './canvas/draft-ring.ts';
+import DraftEffects from './canvas/DraftEffects.vue';
+import DraftCanvas from './canvas/DraftCanvas.vue';
 import { versionNotes, type VersionStep } from './version-note.ts';
 
 /** A corosync.conf as text or form, next to its diagram, above its problems and consequences. All of them edit the same text. */
@@ -34,6 +32,7 @@ const {
   facts,
   review,
   undoKey = '',
+  listEarlier = undefined,
   cluster = null,
   machines = [],
   version = null,
@@ -44,9 +43,10 @@ const {
   originName?: string | null;
   facts: ReviewFacts;
   review: Review;
-  /** Both keys go to EditorPane. */
+  /** These three go to EditorPane. */
   fileKey: string;
   undoKey?: string;
+  listEarlier?: (() => readonly string[]) | undefined;
   /** Null for a file that belongs to no cluster. */
   cluster?: ClusterView | null;
   machines?: readonly Machine[];
@@ -59,18 +59,22 @@ defineSlots<{
   compare(): unknown;
   procedures(): unknown;
   status(): unknown;
-  link(shown: { link: number; close(): void }): unknown;
 }>();
 
-/** The form or the text, as this user left it. */
+/** The text, the form or the diagram alone, as this user left it. */
 const EDITS_AS = 'ringmaster.edits-corosync-conf-as';
-const editsAs = (): 'edit' | 'form' => (localStorage.getItem(EDITS_AS) === 'form' ? 'form' : 'edit');
-const tab = ref<'edit' | 'form' | 'review'>(editsAs());
+const editsAs = () => (['form', 'diagram'] as const).find((view) => view === localStorage.getItem(EDITS_AS)) ?? 'edit';
+const tab = ref<'edit' | 'form' | 'diagram' | 'review'>(editsAs());
 watch(tab, (shown) => {
-  if (shown !== 'review') localStorage.setItem(EDITS_AS, shown);
+  if (shown !== 'review' && route.value.screen === 'configuration') localStorage.setItem(EDITS_AS, shown);
 });
+// Without a cluster, Topology shows the open file.
+watch(
+  () => cluster === null && route.value.screen === 'topology',
+  (isTopology) => (tab.value = isTopology ? 'diagram' : editsAs()),
+  { immediate: true },
+);
 
-const fleet = useFleet();
 const editor = useTemplateRef('editor');
 const form = useTemplateRef('form');
 const picture = useTemplateRef('picture');
@@ -78,11 +82,13 @@ const picture = useTemplateRef('picture');
 watch(useTemplateRef('effects'), (effects) => effects?.parentElement?.scrollTo({ top: 0 }), { flush: 'post' });
 
 const problems = computed(() => review.problems);
-const { undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences } = useDraftAnalysis({
+const { canvas, undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences } = useDraftAnalysis({
   text: () => text.value,
   origin: () => origin,
   facts: () => facts,
   review: () => review,
+  cluster: () => cluster,
+  hostFacts: () => machines,
 });
 const isChanged = computed(() => text.value !== origin);
 const isTimelineLeading = computed(
@@ -108,17 +114,16 @@ const canApply = computed(
 );
 /** The trial bar reports the fault. "No problems found" below it would contradict that. */
 const isBreaking = computed(
-  () => cluster !== null && isOnTrial(cluster) && absent.value + faults.value.links.length > 0,
+  () => cluster !== null && isOnTrial(cluster) && absent.value + canvas.faults.links.length > 0,
 );
-const faults = steady(() => findLinkFaults(ring.value, cluster?.members ?? []));
 const absent = computed(
   () => cluster?.members.filter(({ offMark, state }) => state !== 'member' && !offMark?.isOff).length ?? 0,
 );
-const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.allHosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
 const tabs = computed(() => [
   { value: 'edit' as const, text: 'Text', testId: 'edit-tab' },
   { value: 'form' as const, text: 'Form', testId: 'form-tab' },
+  { value: 'diagram' as const, text: 'Diagram', testId: 'diagram-tab' },
   {
     value: 'review' as const,
     text: 'Compare',
@@ -152,9 +157,9 @@ function pick(part: RingPart | null): void {
 }
 
 const remedies = {
-  'add-link': () => void picture.value?.perform({ kind: 'add-link' }),
-  'add-node': () => void picture.value?.perform({ kind: 'add-node' }),
-  'add-qdevice': () => void picture.value?.perform({ kind: 'add-qdevice' }),
+  'add-link': () => void picture.value?.canvas?.perform({ kind: 'add-link' }),
+  'add-node': () => void picture.value?.canvas?.perform({ kind: 'add-node' }),
+  'add-qdevice': () => void picture.value?.canvas?.perform({ kind: 'add-qdevice' }),
 };
 
 function fix({ fix: found }: Pick<Diagnostic, 'fix'>): void {
@@ -173,10 +178,10 @@ async function revealLine(line: number, column = 1): Promise<void> {
   editor.value?.reveal(line, column);
 }
 
-/** Shows `text`, `form`, `compare`, a line by its number, or a setting such as `totem.token`. */
+/** Shows `text`, `form`, `diagram`, `compare`, a line by its number, or a setting such as `totem.token`. */
 async function show(place: string): Promise<void> {
   if (/^\d+$/.test(place)) return revealLine(Number(place));
-  tab.value = place === 'text' ? 'edit' : place === 'compare' ? 'review' : 'form';
+  tab.value = place === 'text' ? 'edit' : place === 'compare' ? 'review' : place === 'diagram' ? place : 'form';
   await nextTick();
   if (tab.value === 'form' && place !== 'form') await form.value?.show(place);
 }
@@ -184,7 +189,8 @@ async function show(place: string): Promise<void> {
 function leaveComparison(): void {
   if (tab.value === 'review') tab.value = editsAs();
 }
-defineExpose({ focus: () => editor.value?.focus(), show, leaveComparison });
+const focus = (): void => (tab.value === 'diagram' ? picture.value?.canvas?.focus() : editor.value?.focus());
+defineExpose({ focus, show, leaveComparison });
 
 /** F6 switches between the text and the diagram. Undo in the diagram and the form reverts edits of the text, not of one field. */
 function press(event: KeyboardEvent): void {
@@ -192,7 +198,7 @@ function press(event: KeyboardEvent): void {
   const key = event.key.toLowerCase();
   const isIn = (selector: string): boolean => target instanceof Element && target.closest(selector) !== null;
   if (key === 'f6' && tab.value === 'edit') {
-    if (isIn('.monaco-editor')) picture.value?.focus();
+    if (isIn('.monaco-editor')) picture.value?.canvas?.focus();
     else editor.value?.focus();
   } else if ((ctrlKey || metaKey) && !altKey && /^[yz]$/.test(key) && !isIn('.monaco-editor, [type=search]')) {
     if (key === 'y' || shiftKey) editor.value?.redo();
@@ -214,6 +220,7 @@ function press(event: KeyboardEvent): void {
             :machines="machines"
             :file-key="fileKey"
             :undo-key="undoKey"
+            :list-earlier="listEarlier"
             :origin="origin"
             :notes="notes"
             :lit-blocks="litBlocks"
@@ -227,7 +234,7 @@ function press(event: KeyboardEvent): void {
             v-model="text"
             :problems="problems"
             :facts="facts"
-            :machines="nodeMachines"
+            :machines="canvas.machines"
             :undoable="editor?.undoable ?? { undo: false, redo: false }"
             @fix="fix"
             @reveal="(line) => revealLine(line)"
@@ -236,15 +243,13 @@ function press(event: KeyboardEvent): void {
             @redo="editor?.redo()"
           />
         </template>
-        <template v-if="isChanged" #tools><ExportPlanMenu :describe="describeChange" /></template>
+        <template v-if="isChanged && tab !== 'diagram'" #tools><ExportPlanMenu :describe="describeChange" /></template>
         <template #review><slot name="compare" /></template>
       </Tabs>
     </template>
     <template #problems>
-      <div class="heading row-2">
-        <h2 class="fills">
-          Problems<span v-if="originName !== null" class="faint"> compared with {{ originName }}</span>
-        </h2>
+      <div class="heading row-2 spread wraps">
+        <h2>Problems<span v-if="originName !== null" class="faint"> compared with {{ originName }}</span></h2>
         <label v-if="offersPlatforms" class="row-2 muted small-text">
           Platform
           <SelectInput v-model="profile" :options="PLATFORMS" class="platform" data-testid="conf-platform" />
@@ -271,26 +276,18 @@ function press(event: KeyboardEvent): void {
       />
     </template>
     <template #diagram>
-      <RingPicture
+      <DraftCanvas
         ref="picture"
-        :ring="ring"
-        :facts="facts"
-        :cluster="cluster"
-        :problems="problems"
+        :draft="canvas"
         :file-key="fileKey"
-        :syntax-error="undrawable"
-        :machines="nodeMachines"
-        :host-facts="machines"
         :lit="lit"
-        :faults="faults"
         @edit="(made) => (text = made)"
         @pick="pick"
         @reveal="(line) => revealLine(line)"
         @key="press"
       >
         <template #status><slot name="status" /></template>
-        <template #link="shown"><slot name="link" v-bind="shown" /></template>
-      </RingPicture>
+      </DraftCanvas>
     </template>
     <template #consequences>
       <div
@@ -321,6 +318,7 @@ function press(event: KeyboardEvent): void {
 
 <style scoped>
 .views :deep(> [role='tablist']) {
+  gap: var(--gap-4);
   padding: 0 var(--gap-6);
 }
 

@@ -4,8 +4,8 @@ import PaneSplitter from '../ui/PaneSplitter.vue';
 
 /** The four resizable panes of the configuration editor. Their sizes are remembered. */
 const { view } = defineProps<{
-  /** The form needs more width than the text, and the comparison takes all of it. */
-  view: 'edit' | 'form' | 'review';
+  /** The form needs more width than the text, and the comparison takes all of it. The diagram alone leaves one narrow column. */
+  view: 'edit' | 'form' | 'diagram' | 'review';
   hasProblemsPane: boolean;
 }>();
 defineSlots<{ source(): unknown; problems(): unknown; diagram(): unknown; consequences(): unknown }>();
@@ -32,15 +32,20 @@ watch(sizes, () => {
 });
 
 const rightPane = computed(() => (view === 'form' ? 'diagram-beside-form' : 'diagram'));
-const styleOf = (pane: Pane) => (sizes[pane] === null ? {} : { flexBasis: `${sizes[pane]}%`, maxHeight: 'none' });
+const isAlone = computed(() => view === 'diagram');
+const styleOf = (pane: Pane) =>
+  sizes[pane] === null || isAlone.value ? {} : { flexBasis: `${sizes[pane]}%`, maxHeight: 'none' };
 </script>
 
 <template>
   <div class="work" :class="`shows-${view}`">
     <div class="left stack-0">
       <div class="main stack-0"><slot name="source" /></div>
+      <section v-if="isAlone" class="panel consequences" aria-label="Consequences" tabindex="0">
+        <slot name="consequences" />
+      </section>
       <template v-if="hasProblemsPane">
-        <PaneSplitter v-model="sizes.problems" direction="column" label="Resize the problems pane" />
+        <PaneSplitter v-if="!isAlone" v-model="sizes.problems" direction="column" label="Resize the problems pane" />
         <!-- A panel may have nothing to focus, and the keyboard must be able to scroll it. -->
         <section
           class="panel problems stack-2"
@@ -52,11 +57,27 @@ const styleOf = (pane: Pane) => (sizes[pane] === null ? {} : { flexBasis: `${siz
         </section>
       </template>
     </div>
-    <PaneSplitter v-if="view !== 'review'" v-model="sizes[rightPane]" direction="row" label="Resize the diagram pane" />
+    <PaneSplitter
+      v-if="view !== 'review' && !isAlone"
+      v-model="sizes[rightPane]"
+      direction="row"
+      label="Resize the diagram pane"
+    />
     <div v-show="view !== 'review'" class="right stack-0" :style="styleOf(rightPane)">
       <div class="main stack-0"><slot name="diagram" /></div>
-      <PaneSplitter v-model="sizes.consequences" direction="column" label="Resize the consequences pane" />
-      <section class="panel consequences" :style="styleOf('consequences')" aria-label="Consequences" tabindex="0">
+      <PaneSplitter
+        v-if="!isAlone"
+        v-model="sizes.consequences"
+        direction="column"
+        label="Resize the consequences pane"
+      />
+      <section
+        v-if="!isAlone"
+        class="panel consequences"
+        :style="styleOf('consequences')"
+        aria-label="Consequences"
+        tabindex="0"
+      >
         <slot name="consequences" />
       </section>
     </div>
@@ -118,7 +139,34 @@ const styleOf = (pane: Pane) => (sizes[pane] === null ? {} : { flexBasis: `${siz
   flex-wrap: wrap;
   align-content: flex-start;
   gap: var(--gap-3) var(--gap-6);
-  flex-basis: clamp(140px, 30%, 240px);
+  flex-basis: clamp(112px, 100% - 470px, 220px);
+}
+
+.shows-diagram .left {
+  flex: 0 0 328px;
+  overflow-y: auto;
+  border-right: 1px solid var(--line);
+  background: var(--surface);
+}
+
+.shows-diagram .left > * {
+  flex: none;
+  height: auto;
+  min-height: 0;
+  max-height: none;
+  overflow: visible;
+}
+
+.shows-diagram .left > .main > :deep(*) {
+  flex: none;
+}
+
+.shows-diagram .panel {
+  padding-left: var(--gap-6);
+}
+
+.shows-diagram .right {
+  flex: 1 1 0;
 }
 
 /* A small window, or a large one at 200 %: one column that scrolls, with the problems below their text. */

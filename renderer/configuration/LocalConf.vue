@@ -1,11 +1,12 @@
 <script setup lang="ts">
-import { FileCog, FilePlus, RotateCcw, Save } from '@lucide/vue';
+import { FileCog, FilePlus, Plus, RotateCcw, Save } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
 import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../agent/core/conf/index.ts';
 import type { Dialect, ReviewFacts } from '../../agent/core/conf/index.ts';
 import type { ProfileId } from '../../agent/core/conf/profiles.ts';
 import { findFatalError } from '../../agent/core/conf/review.ts';
 import DiffPane from '../editor/DiffPane.vue';
+import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -111,8 +112,11 @@ watch(
 </script>
 
 <template>
-  <ScreenFrame title="Configuration" :subtitle="subtitle">
+  <ScreenFrame :title="local.isOnTopology ? 'Topology' : 'Configuration'" :subtitle="subtitle">
     <template v-if="document !== null" #actions>
+      <Button v-if="local.isOnTopology" variant="ghost" :icon="Plus" @click="useDialogs().open({ kind: 'add-host' })"
+        >Add a host</Button
+      >
       <OpenMenu />
       <Button variant="ghost" :icon="RotateCcw" :disabled="!canDiscard" @click="send({ kind: 'discarded' })"
         >Discard changes</Button

@@ -1,9 +1,14 @@
 /** Keeps the diagram and the consequences of the last text that could be parsed, while the user types. */
-import { computed } from 'vue';
-import { reviewChange, type Review, type ReviewFacts } from '../../agent/core/conf/index.ts';
+import { computed, proxyRefs } from 'vue';
+import { reviewChange, type Machine, type Review, type ReviewFacts } from '../../agent/core/conf/index.ts';
 import { findFatalError } from '../../agent/core/conf/review.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import { machinesOf } from '../addresses/address-offers.ts';
+import { useFleet } from '../stores/fleet.ts';
 import { steady } from '../ui/steady.ts';
-import { draftRing } from './picture/draft-ring.ts';
+import { draftRing } from './canvas/draft-ring.ts';
+import { findLinkFaults } from './canvas/live-links.ts';
+import type { CanvasDraft } from './canvas/use-diagram.ts';
 
 interface Draft {
   readonly text: () => string;
@@ -11,16 +16,21 @@ interface Draft {
   readonly origin: () => string;
   readonly facts: () => ReviewFacts;
   readonly review: () => Review;
+  readonly cluster: () => ClusterView | null;
+  readonly hostFacts: () => readonly Machine[];
 }
 
-export function useDraftAnalysis({ text, origin, facts, review }: Draft) {
+export function useDraftAnalysis({ text, origin, facts, review, cluster, hostFacts }: Draft) {
+  const fleet = useFleet();
   const undrawable = computed(() => findFatalError(review().problems));
   /** The last text that could be drawn. The text of another file does not count. */
   const drawn = computed<{ readonly origin: string; readonly text: string }>((last) => {
     if (undrawable.value === null) return { origin: origin(), text: text() };
     return last?.origin === origin() ? last : { origin: origin(), text: facts().running ?? '' };
   });
-  const ring = computed(() => draftRing(facts().running ?? drawn.value.text, drawn.value.text));
+  const running = computed(() => facts().running);
+  const drawnText = computed(() => drawn.value.text);
+  const ring = computed(() => draftRing(running.value ?? drawnText.value, drawnText.value));
   const ofLastDrawn = computed(() => reviewChange(drawn.value.text, facts()));
   const ofDrawn = computed(() =>
     drawn.value.text.trim() === '' ? null : undrawable.value === null ? review() : ofLastDrawn.value,
@@ -37,5 +47,16 @@ export function useDraftAnalysis({ text, origin, facts, review }: Draft) {
       ? null
       : (review().changes?.map((change) => (change.reload === 'takes' ? change : { ...change, advice: null })) ?? null),
   );
-  return { undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences };
+  // The values are not made deeply reactive, because parts are compared by identity.
+  const canvas: CanvasDraft = proxyRefs({
+    ring,
+    syntaxError: undrawable,
+    facts: computed(facts),
+    cluster: computed(cluster),
+    problems: computed(() => review().problems),
+    hostFacts: computed(hostFacts),
+    machines: steady(() => machinesOf(ring.value.text, cluster(), cluster() === null ? [] : fleet.allHosts)),
+    faults: steady(() => findLinkFaults(ring.value, cluster()?.members ?? [])),
+  });
+  return { canvas, undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences };
 }

@@ -4,7 +4,7 @@ import type { ClusterView, EndedApply, OpenedConf } from '../../electron/host/ap
 import { backend } from '../connection/backend.ts';
 
 interface Edit {
-  readonly cluster: ClusterView;
+  readonly cluster: ClusterView | null;
   readonly opened: OpenedConf | null;
   readonly isChanged: boolean;
 }
@@ -14,7 +14,7 @@ export function followHistory(edit: () => Edit): Readonly<ShallowRef<readonly En
   const history = shallowRef<readonly EndedApply[]>([]);
   watch(
     [
-      () => edit().cluster.id,
+      () => edit().cluster?.id,
       () => edit().isChanged,
       () => {
         const { cluster, opened } = edit();
@@ -22,14 +22,14 @@ export function followHistory(edit: () => Edit): Readonly<ShallowRef<readonly En
           opened?.nextVersion,
           opened?.file.digest,
           opened?.isApplying,
-          cluster.trial?.id,
-          cluster.writability,
+          cluster?.trial?.id,
+          cluster?.writability,
         ].join();
       },
     ],
     async ([clusterId, isChanged], [formerId], onEnd) => {
       if (clusterId !== formerId) history.value = [];
-      if (!isChanged) return;
+      if (!isChanged || clusterId === undefined) return;
       let isOver = false;
       onEnd(() => (isOver = true));
       const found = await backend.confHistory(clusterId).catch(() => []);

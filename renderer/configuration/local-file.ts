@@ -116,6 +116,17 @@ export const useLocalConf = defineStore('local-conf', () => {
       }
     });
 
+  /** Topology has nothing else to show. */
+  const isOnTopology = computed(
+    () =>
+      route.value.screen === 'topology' &&
+      current.value !== null &&
+      fleet.cluster === null &&
+      fleet.hosts.length === 0 &&
+      fleet.lab === null &&
+      fleet.startingDemo === null,
+  );
+
   const recentInShell = shallowRef<readonly LocalFile[]>([]);
   return {
     ...actions,
@@ -128,8 +139,10 @@ export const useLocalConf = defineStore('local-conf', () => {
       return `${name} (${file?.path.split(/[\\/]/).at(-2) || namesakes.findIndex((other) => other.id === id) + 1})`;
     },
     isModified: isUnsaved,
+    isOnTopology,
     /** The editor on the screen. */
     editor: computed(() => {
+      if (isOnTopology.value) return 'file';
       if (route.value.screen !== 'configuration') return null;
       if (route.value.rest !== LOCAL_FILE && fleet.cluster !== null) return 'cluster';
       return current.value === null ? null : 'file';

@@ -1,5 +1,5 @@
 /** Keeps the facts about the cluster's machines fresh while somebody edits its corosync.conf. */
-import { computed, onActivated, onDeactivated, ref, watch, type ShallowRef } from 'vue';
+import { computed, watch, type ShallowRef } from 'vue';
 import { mentions } from '../../agent/core/changes/addresses/cidr.ts';
 import { isHostName, namesToResolve, parse, type Machine } from '../../agent/core/conf/index.ts';
 import { backend } from '../connection/backend.ts';
@@ -16,6 +16,7 @@ interface Edit {
   /** The cluster's own file. An address change replaces it together with the facts. */
   readonly running: string;
   readonly isChanged: boolean;
+  readonly isShown: boolean;
 }
 
 /** An address change saves the new addresses last, and the administrator may have to do that by hand. */
@@ -26,12 +27,9 @@ const usesUnsavedAddress = (text: string, machines: readonly Machine[]): boolean
 
 /** Asks when a file is opened or replaced, when its names change, and regularly while it has an edit or an unsaved address. */
 export function followMachines(machines: ShallowRef<readonly Machine[]>, edit: () => Edit): void {
-  const isShown = ref(true);
-  onActivated(() => (isShown.value = true));
-  onDeactivated(() => (isShown.value = false));
   const names = computed(() => namesToResolve(parse(edit().text)).filter(isHostName).slice(0, MAX_NAMES).join(' '));
   watch(
-    [() => edit().clusterId, () => edit().running, names, () => edit().isChanged, isShown],
+    [() => edit().clusterId, () => edit().running, names, () => edit().isChanged, () => edit().isShown],
     ([clusterId, running, wanted, isChanged, shown], [formerId, formerRunning], onEnd) => {
       const isNewFile = clusterId !== formerId || running !== formerRunning;
       if (isNewFile) machines.value = [];

@@ -4,12 +4,15 @@ import { computed, shallowRef, watch } from 'vue';
 import type { OperationKind } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrafts } from '../drafts/store.ts';
+import { route } from '../routing/route.ts';
 import { onTreeChanged, useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { openDraft, type ConfDraft } from './draft.ts';
 import { overtakenOf, viewOf, type EditEvent } from './edit-state.ts';
 
 const RETRY_MS = 3_000;
+/** A read asks every node, and Topology is open all day. */
+const IDLE_RETRY_MS = 60_000;
 /** The empty path stands for the whole tree. The record of rollouts also changes with an apply that is refused. */
 const WATCHED = ['', 'corosync.conf', 'ringmaster/rollout.json'];
 const PROCEDURES: readonly OperationKind[] = ['join', 'remove-node', 'add-witness', 'remove-witness', 'live-change'];
@@ -19,7 +22,14 @@ export const useConfEditor = defineStore('conf-editor', () => {
   const drafts = useDrafts();
   const draft = shallowRef<ConfDraft | null>(null);
   const send = (event: EditEvent): void => draft.value?.send(event);
-  const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  const isWanted = computed(() => drafts.hasConfEdit || route.value.screen === 'configuration');
+  let endPause = (): void => undefined;
+  const pause = (): Promise<void> =>
+    new Promise((resolve) => {
+      endPause = resolve;
+      setTimeout(resolve, isWanted.value ? RETRY_MS : IDLE_RETRY_MS);
+    });
+  watch(isWanted, () => endPause());
   watch(
     () => fleet.cluster?.id,
     (id) => {
@@ -42,7 +52,10 @@ export const useConfEditor = defineStore('conf-editor', () => {
       const trials = [apply?.id, apply?.phase, trial?.id, ...applies.map((one) => [one.id, one.state])];
       return JSON.stringify([adopted?.confDigest, configVersion, reportedBy, writability, versions, trials]);
     },
-    () => send({ kind: 'cluster-changed' }),
+    () => {
+      send({ kind: 'cluster-changed' });
+      endPause();
+    },
   );
 
   const state = computed(() => draft.value?.state.value ?? null);

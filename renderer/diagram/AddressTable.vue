@@ -16,15 +16,12 @@ const { nodes, contents, links, width } = defineProps<{
   lit: readonly string[];
   width: number;
 }>();
-const emit = defineEmits<{ pick: [key: string, event: MouseEvent]; votes: [key: string, votes: number] }>();
+const emit = defineEmits<{ pick: [key: string, event: MouseEvent] }>();
 
 const NAME_LENGTH = 20;
 const CHARACTER_WIDTH = 6.7;
 
-const { tabStop, listeners } = useNodeFocus(
-  () => nodes,
-  (key, votes) => emit('votes', key, votes),
-);
+const { tabStop, listeners } = useNodeFocus(() => nodes);
 const names = computed(() => listNames(contents, NAME_LENGTH));
 /** An IPv4 address is never shortened: the table scrolls instead. */
 const maxLength = computed(() => Math.max(15, (width - 200) / links.length / CHARACTER_WIDTH - 2));

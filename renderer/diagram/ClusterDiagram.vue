@@ -1,29 +1,34 @@
 <script setup lang="ts">
-import { computed, onBeforeUnmount, onMounted, shallowRef, useTemplateRef } from 'vue';
+import { computed, useTemplateRef } from 'vue';
 import type { Box, Place, Size } from '../../agent/core/conf/diagram/network-layout.ts';
 import { steady } from '../ui/steady.ts';
 import AddressTable from './AddressTable.vue';
-import { chooseCards } from './card-styles.ts';
+import { chooseCards, keepCards, type Cards } from './card-styles.ts';
 import LinkBar from './LinkBar.vue';
 import { useNodeFocus } from './node-focus.ts';
 import NodeBox from './NodeBox.vue';
-import { isActive, type LinkState, type NodeState } from './parts.ts';
+import { isActive, type DeviceState, type LinkState, type NodeState } from './parts.ts';
 import PortLines from './PortLines.vue';
-import type { Port } from './ports.ts';
+import { DEVICE_LINK, listDevicePorts, type Port } from './ports.ts';
+import QDeviceBar from './QDeviceBar.vue';
+import { useStageRoom } from './stage-room.ts';
 
 /**
- * The one diagram of a cluster: for its topology, a draft and an incident. The places of the nodes depend only on their names and
- * addresses, so no failure moves them. It becomes a table where the nodes do not fit.
+ * The one diagram of a cluster: for its topology, a draft and an incident. The cards keep their places as long as they fit
+ * there, whatever fails or joins. It becomes a table where the nodes do not fit.
  */
 const {
   nodes,
   links,
+  ports,
+  device = null,
   lit,
   markedLinks = [],
   summaryHeight,
   linkTestId = 'link',
   maxLines = 0,
   headroom = 0,
+  footroom = 0,
   isEditor = false,
   hasLinkSlot = false,
   wantsTable = false,
@@ -31,6 +36,7 @@ const {
   nodes: readonly NodeState[];
   links: readonly LinkState[];
   ports: readonly Port[];
+  device?: DeviceState | null;
   /** The room for the slot `center`, above the nodes. */
   summaryHeight: number;
   /** The keys of the highlighted parts. */
@@ -43,6 +49,8 @@ const {
   maxLines?: number;
   /** The diagram leaves this height free at the top, so that an alarm above the page can take it without moving a node. */
   headroom?: number;
+  /** The same at the bottom, as far as it has room. */
+  footroom?: number;
   /** The summary is one line, and the slot `add-node` has a place. */
   isEditor?: boolean;
   /** The slot `add-link` has a place. */
@@ -52,7 +60,6 @@ const {
 const emit = defineEmits<{
   pick: [key: string, event: MouseEvent];
   press: [key: string, event: PointerEvent];
-  votes: [key: string, votes: number];
 }>();
 defineSlots<{
   center(shown: { isFlat: boolean }): unknown;
@@ -60,45 +67,55 @@ defineSlots<{
   corner?(shown: { node: NodeState }): unknown;
   /** It replaces the card of a host that is joining. `lines` is null for a chip. */
   joining?(shown: { node: NodeState; lines: number | null }): unknown;
-  'add-node'?(shown: { isNarrow: boolean }): unknown;
+  'add-node'?(): unknown;
   'add-link'?(): unknown;
   /** It draws over the diagram. `cards` has the card of each node, by its label. */
   default?(shown: { cards: ReadonlyMap<string, Place>; size: Size }): unknown;
 }>();
 
-const stage = useTemplateRef('stage');
-const room = shallowRef({ width: 0, height: 0, top: 0 });
-/** The greatest height of the stage, by the height of the window. */
-const tallest = new Map<number, number>();
-const observer = new ResizeObserver(([entry]) => {
-  // A hidden pane has no size, and keeps its layout.
-  if (entry === undefined || entry.contentRect.width === 0) return;
-  const { height: actual, width } = entry.contentRect;
-  const greatest = Math.max(actual, tallest.get(innerHeight) ?? 0);
-  tallest.set(innerHeight, greatest);
-  const height = Math.min(actual, greatest - headroom);
-  room.value = { width, height, top: actual - height };
-});
-onMounted(() => stage.value !== null && observer.observe(stage.value));
-onBeforeUnmount(() => observer.disconnect());
+const { size, view } = useStageRoom(useTemplateRef('stage'), headroom, (): number =>
+  cards.value === null ? Infinity : cards.value.layout.bottom - cards.value.layout.grid.summaryTop,
+);
 
 // The layout of a large cluster is slow, so its inputs keep their identity while the user types and while reports arrive.
-const size = steady((): Size => ({ width: room.value.width, height: room.value.height }));
 const contents = steady(() => nodes.map(({ label, addresses }) => ({ label, addresses })));
+/** A host that is joining takes a card as it is. */
+const sizing = steady(() =>
+  nodes.map(({ label, addresses, status }) => ({ label: status === 'joining' ? '' : label, addresses })),
+);
+const hasArrivals = computed(() => nodes.some(({ status }) => status === 'joining'));
 const linkNumbers = steady(() => links.map(({ link }) => link));
 const litLinks = steady(() => links.flatMap(({ key, link }) => (lit.includes(key) ? link : [])));
 const partitions = steady(() => nodes.map(({ partition }) => partition ?? null));
 const alarmed = steady(() => nodes.flatMap(({ alarm }, place) => (alarm === undefined ? [] : place)));
-const fitting = computed(() =>
-  chooseCards(
-    contents.value,
-    linkNumbers.value,
-    { stage: size.value, summaryHeight, hasNodeSlot: isEditor, hasLinkSlot },
-    maxLines,
-  ),
-);
+const barNumbers = steady(() => [...linkNumbers.value, ...(device === null ? [] : [DEVICE_LINK])]);
+const allPorts = steady(() => (device === null ? ports : [...ports, ...listDevicePorts(nodes, device)]));
+/** `kept` are the last cards without arrivals, to which the diagram returns when a drag is cancelled. */
+const chosen = computed<{ readonly size: Size; readonly shown: Cards | null; readonly kept: Cards | null }>((last) => {
+  const room = {
+    stage: size.value,
+    nodes: sizing.value.length,
+    links: barNumbers.value.length,
+    summaryHeight,
+    footroom,
+    hasNodeSlot: isEditor,
+    hasLinkSlot,
+    hasSparePlace: true,
+  };
+  const kept = last?.size === size.value ? last.kept : null;
+  const shown =
+    (kept && keepCards(kept, sizing.value, linkNumbers.value, room)) ??
+    chooseCards(sizing.value, linkNumbers.value, room, maxLines);
+  return { size: size.value, shown, kept: hasArrivals.value ? (kept ?? shown) : shown };
+});
+const fitting = computed(() => chosen.value.shown);
 /** Null while the table is shown. */
 const cards = computed(() => (wantsTable ? null : fitting.value));
+/** The cards stay at their places in the window, unless a banner would hide a part of the diagram. */
+const top = computed(() => {
+  const { bottom = 0, grid } = cards.value?.layout ?? {};
+  return Math.max(-(grid?.summaryTop ?? 0), Math.min(view.value.top, view.value.height - bottom));
+});
 
 /** A card with room for one address shows that of the highlighted link, or else of the active one. */
 const shownLinks = steady(() => {
@@ -131,14 +148,12 @@ const boxes = computed(() => {
 const cardsByLabel = computed(
   () => new Map(boxes.value.map(({ box }, place) => [contents.value[place]?.label ?? '', box])),
 );
-const { tabStop, listeners } = useNodeFocus(
-  () => nodes.filter(({ status }) => status !== 'joining'),
-  (key, votes) => emit('votes', key, votes),
-);
+const { tabStop, listeners } = useNodeFocus(() => nodes.filter(({ status }) => status !== 'joining'));
 const members = computed(() => nodes.flatMap((node, place) => (node.status === 'joining' ? [] : { node, place })));
 
 defineExpose({
   fitsCards: computed(() => fitting.value !== null),
+  hasNodeSlot: computed(() => cards.value === null || cards.value.layout.nodeSlot !== null),
 });
 </script>
 
@@ -147,24 +162,24 @@ defineExpose({
     <div
       v-if="size.width > 0 && cards !== null"
       class="sheet"
-      :class="{ scrolls: cards.layout.bottom > size.height }"
-      :style="{ top: `${room.top}px` }"
+      :class="{ scrolls: top + cards.layout.bottom > view.height }"
+      :style="{ top: `${top}px` }"
     >
       <PortLines
         :layout="cards.layout"
-        :links="linkNumbers"
-        :ports="ports"
+        :links="barNumbers"
+        :ports="allPorts"
         :partitions="partitions"
         :lit-links="litLinks"
         :alarmed="alarmed"
       />
-      <div class="center" :style="{ top: `${cards.layout.summaryTop}px`, height: `${summaryHeight}px` }">
+      <div class="center" :style="{ top: `${cards.layout.grid.summaryTop}px`, height: `${summaryHeight}px` }">
         <slot name="center" :is-flat="isEditor" />
       </div>
       <ul class="places" aria-label="Nodes" :style="{ '--columns': cards.columns }" v-on="listeners">
         <NodeBox
           v-for="{ node, place } in members"
-          :key="node.key"
+          :key="node.attributes['data-node'] ?? node.key"
           v-memo="[node, boxes[place], lit.includes(node.key), node.key === tabStop]"
           :style="boxes[place]?.style"
           :node="node"
@@ -187,7 +202,7 @@ defineExpose({
         </template>
       </ul>
       <div v-if="cards.layout.nodeSlot !== null" class="slot" :style="styleOf(cards.layout.nodeSlot)">
-        <slot name="add-node" :is-narrow="cards.layout.nodeSlot.width < 100" />
+        <slot name="add-node" />
       </div>
       <div role="group" aria-label="Links">
         <LinkBar
@@ -202,6 +217,14 @@ defineExpose({
           @click="emit('pick', state.key, $event)"
         />
       </div>
+      <QDeviceBar
+        v-if="device !== null"
+        class="bar"
+        :style="barStyles.at(-1)"
+        :device="device"
+        :selected="lit.includes('witness')"
+        @click="emit('pick', 'witness', $event)"
+      />
       <div v-if="cards.layout.linkSlot !== null" class="slot" :style="styleOf(cards.layout.linkSlot)">
         <slot name="add-link" />
       </div>
@@ -217,7 +240,6 @@ defineExpose({
         :lit="lit"
         :width="size.width"
         @pick="(key, event) => emit('pick', key, event)"
-        @votes="(key, votes) => emit('votes', key, votes)"
       />
       <div class="legend" role="group" aria-label="Links">
         <LinkBar
@@ -229,8 +251,14 @@ defineExpose({
           :data-testid="`${linkTestId}-${state.link}`"
           @click="emit('pick', state.key, $event)"
         />
-        <div v-if="isEditor" class="additions">
-          <slot name="add-node" :is-narrow="false" /><slot v-if="hasLinkSlot" name="add-link" />
+        <QDeviceBar
+          v-if="device !== null"
+          :device="device"
+          :selected="lit.includes('witness')"
+          @click="emit('pick', 'witness', $event)"
+        />
+        <div v-if="isEditor || hasLinkSlot" class="additions">
+          <slot v-if="isEditor" name="add-node" /><slot v-if="hasLinkSlot" name="add-link" />
         </div>
       </div>
     </template>

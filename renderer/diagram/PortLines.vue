@@ -55,12 +55,12 @@ const areas = computed(() =>
     const margin = isChip ? 3 : width < 150 ? 4 : 8;
     const signY = tracePort(layout, place, 0)?.signY ?? y;
     // The label of the partition is at the top of a card, where a short line has no room for the sign.
-    const coversLabel = !isChip && signY < y && layout.stub < 28;
+    const coversLabel = !isChip && signY < y && layout.grid.stub < 28;
     // The cross on a faulty port says more, and the sign would hide it.
     const hidesPort = broken.value.some((port) => port.place === place);
     const isLowered = signY > y && alarmed.includes(place);
     return {
-      isSmall: isLowered || layout.portSpacing < 8 || layout.stub < 28,
+      isSmall: isLowered || layout.portSpacing < 8 || layout.grid.stub < 28,
       isSound: own.isSound,
       box: { x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin, rx: margin + 8 },
       cut:

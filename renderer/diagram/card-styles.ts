@@ -2,6 +2,7 @@
 import type { ConfAddress } from '../../agent/core/conf/model.ts';
 import { shortNames } from './short-names.ts';
 import {
+  fillGrid,
   layOutNetwork,
   type NetworkLayout,
   type NetworkRequest,
@@ -13,13 +14,21 @@ export interface CardNode {
   readonly addresses: readonly ConfAddress[];
 }
 
-interface Cards {
+interface CardStyle {
   /** The addresses on a card: those of all links, that of one link, or none. */
   readonly rows: 'all' | 'one' | 'none';
   /** The number of addresses side by side. */
   readonly columns: number;
   /** The number of lines below the addresses, for the state of a running node. */
   readonly lines: number;
+  /** Lengths are in characters. */
+  readonly nameLength: number;
+  readonly addressLength: number;
+}
+
+export interface Cards extends CardStyle {
+  /** The number of nodes for which the style and the grid were chosen. */
+  readonly chosenFor: number;
   readonly layout: NetworkLayout;
   /** By node. */
   readonly names: readonly string[];
@@ -27,7 +36,6 @@ interface Cards {
   readonly addresses: readonly (readonly string[])[];
 }
 
-/** Lengths are in characters. */
 const STYLES = [
   { rows: 'all', columns: 1, nameLength: 24, addressLength: 28 },
   { rows: 'all', columns: 1, nameLength: 14, addressLength: 15 },
@@ -44,15 +52,18 @@ const STYLES = [
 /** The average width of a character in a wide font. */
 const NAME_CHARACTER = 8.4;
 const SMALL_CHARACTER = 6.8;
+const IPV4_LENGTH = 15;
 const ROW_HEIGHT = 16;
 const LINE_HEIGHT = 21;
 /** By the number of lines. */
-const LINE_WIDTHS = [0, 144, 178, 208];
+const LINE_WIDTHS = [0, 140, 178, 208];
 /** The vote count and a change tag fit side by side on the upper edge. */
 const MIN_CARD_WIDTH = 120;
 
-/** A small cluster keeps its addresses when the stage has to scroll anyway. */
-const MAX_SCROLLING_CARDS = 4;
+/** A small cluster keeps its addresses, even if the stage then has to scroll. */
+const MAX_SCROLLING_CARDS = 5;
+/** A grid that has lost more nodes than this looks empty. */
+const MAX_VACATED = 2;
 
 /** The address of each node on a link, shortened; '' where a node has none. */
 export function listAddresses(nodes: readonly CardNode[], link: number, maxLength: number): string[] {
@@ -71,6 +82,42 @@ export function listNames(nodes: readonly CardNode[], maxLength: number): string
 
 const longest = (texts: readonly string[]): number => Math.max(0, ...texts.map(({ length }) => length));
 
+function measureCard(nodes: readonly CardNode[], links: readonly number[], style: CardStyle) {
+  const { rows, columns, lines, nameLength, addressLength } = style;
+  const names = listNames(nodes, nameLength);
+  if (rows === 'none')
+    return {
+      names,
+      addresses: [],
+      card: { width: Math.ceil(10 + Math.max(2, longest(names)) * SMALL_CHARACTER), height: 24 },
+    };
+  const addresses = links.map((link) => listAddresses(nodes, link, addressLength));
+  const linkRows = nodes.some((node) => node.addresses.length > 0) ? links.length : 0;
+  const nameWidth = 38 + longest(names) * NAME_CHARACTER;
+  // One long name that cannot be shortened is cut off, so that the other nodes keep their addresses.
+  const characters = Math.min(longest(addresses.flat()), Math.max(IPV4_LENGTH, addressLength));
+  const addressWidth = (rows === 'one' ? 32 : 14) + columns * (28 + characters * SMALL_CHARACTER);
+  const card = {
+    width: Math.ceil(Math.max(MIN_CARD_WIDTH, LINE_WIDTHS[lines] ?? 0, nameWidth, addressWidth)),
+    height:
+      36 + lines * LINE_HEIGHT + ROW_HEIGHT * (rows === 'all' ? Math.ceil(linkRows / columns) : Math.min(1, linkRows)),
+  };
+  return { names, addresses, card };
+}
+
+/** `nodes` counts the places, which hosts that are joining need too. */
+type Room = Omit<NetworkRequest, 'card'>;
+
+/** Puts the nodes on the cards and places that were chosen earlier. Null if they no longer fit there. */
+export function keepCards(kept: Cards, nodes: readonly CardNode[], links: readonly number[], room: Room): Cards | null {
+  const { addresses, card, names } = measureCard(nodes, links, kept);
+  const { bottom, grid } = kept.layout;
+  if (card.width > grid.card.width || card.height !== grid.card.height || room.nodes < kept.chosenFor - MAX_VACATED)
+    return null;
+  const layout = fillGrid(grid, { ...room, mayScroll: bottom > room.stage.height });
+  return layout && { ...kept, layout, names, addresses };
+}
+
 /**
  * A stage that is too low for any layout scrolls. Null if it is too narrow for the smallest cards. `maxLines`: a card gets as many of
  * these lines as fit, and at least one.
@@ -78,36 +125,33 @@ const longest = (texts: readonly string[]): number => Math.max(0, ...texts.map((
 export function chooseCards(
   nodes: readonly CardNode[],
   links: readonly number[],
-  room: Omit<NetworkRequest, 'card' | 'links' | 'nodes'>,
+  room: Room,
   maxLines = 0,
 ): Cards | null {
-  const linkRows = nodes.some(({ addresses }) => addresses.length > 0) ? links.length : 0;
   const withLines = (lines: number, rows: readonly Cards['rows'][]) =>
     STYLES.filter((style) => rows.includes(style.rows)).map((style) => ({ ...style, lines }));
-  const styles = [
+  const cards = [
     ...withLines(maxLines, ['all']),
     ...(maxLines > 2 ? withLines(2, ['all']) : []),
     ...(maxLines > 1 ? withLines(2, ['one']) : []),
     ...withLines(Math.min(1, maxLines), ['all', 'one']).filter(({ rows }) => maxLines > 1 || rows === 'one'),
-    ...withLines(0, ['none']),
-  ].filter(({ rows }) => room.mayScroll !== true || rows === 'none' || nodes.length <= MAX_SCROLLING_CARDS);
-  for (const { rows, columns, lines, nameLength, addressLength } of styles) {
-    const names = listNames(nodes, nameLength);
-    const isChip = rows === 'none';
-    const addresses = isChip ? [] : links.map((link) => listAddresses(nodes, link, addressLength));
-    const nameWidth = 38 + longest(names) * NAME_CHARACTER;
-    const addressWidth = (rows === 'one' ? 32 : 14) + columns * (28 + longest(addresses.flat()) * SMALL_CHARACTER);
-    const card = isChip
-      ? { width: Math.ceil(10 + Math.max(2, longest(names)) * SMALL_CHARACTER), height: 24 }
-      : {
-          width: Math.ceil(Math.max(MIN_CARD_WIDTH, LINE_WIDTHS[lines] ?? 0, nameWidth, addressWidth)),
-          height:
-            36 +
-            lines * LINE_HEIGHT +
-            ROW_HEIGHT * (rows === 'all' ? Math.ceil(linkRows / columns) : Math.min(1, linkRows)),
-        };
-    const layout = layOutNetwork({ ...room, card, nodes: nodes.length, links: links.length });
-    if (layout !== null) return { rows, columns, lines, layout, names, addresses };
-  }
-  return room.mayScroll === true ? null : chooseCards(nodes, links, { ...room, mayScroll: true }, maxLines);
+  ];
+  const chips = withLines(0, ['none']);
+  const rounds: readonly (readonly [readonly CardStyle[], mayScroll: boolean])[] = [
+    [cards, false],
+    [room.nodes <= MAX_SCROLLING_CARDS ? withLines(Math.min(1, maxLines), ['one']) : [], true],
+    [chips, false],
+    [chips, true],
+  ];
+  // The button that adds a node gives up its place before the cards lose anything.
+  const spares = room.hasNodeSlot === true ? [true, false] : [room.hasSparePlace === true];
+  for (const [styles, mayScroll] of rounds)
+    for (const style of styles) {
+      const { addresses, card, names } = measureCard(nodes, links, style);
+      for (const hasSparePlace of spares) {
+        const layout = layOutNetwork({ ...room, card, hasSparePlace, mayScroll });
+        if (layout !== null) return { ...style, chosenFor: room.nodes, layout, names, addresses };
+      }
+    }
+  return null;
 }

@@ -15,6 +15,10 @@ export interface LiveState extends Pick<
   readonly label: string | null;
 }
 
+/** The ids of the nodes that get the vote of the QDevice now. */
+export const listDeviceVoters = ({ quorum, reportedBy }: ClusterView): number[] =>
+  reportedBy === null ? [] : (quorum.witness?.members.flatMap(({ nodeId, votes }) => (votes ? nodeId : [])) ?? []);
+
 /** In the order of the members. */
 export function listLiveStates(cluster: ClusterView): LiveState[] {
   const { asOfMs, health, islands, members } = cluster;

@@ -1,12 +1,11 @@
-/** Keyboard use of a list of nodes: Tab reaches one of them, the arrow keys move between them, and + and - change votes. */
+/** Keyboard use of a list of nodes: Tab reaches one of them, and the arrow keys move between them. */
 import { computed, ref } from 'vue';
 import type { NodeState } from './parts.ts';
 
 const STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
-const VOTES: Readonly<Record<string, number>> = { '+': 1, '=': 1, '-': -1 };
 
 /** Bind `listeners` to an element around the nodes, each of which is a button in an element with `data-part`. */
-export function useNodeFocus(nodes: () => readonly NodeState[], setVotes?: (key: string, votes: number) => void) {
+export function useNodeFocus(nodes: () => readonly NodeState[]) {
   const focusedKey = ref('');
   const tabStop = computed(() => (nodes().find(({ key }) => key === focusedKey.value) ?? nodes()[0])?.key);
   const findKey = ({ target }: Event): string =>
@@ -16,15 +15,11 @@ export function useNodeFocus(nodes: () => readonly NodeState[], setVotes?: (key:
     const { key, altKey, ctrlKey, metaKey, currentTarget } = event;
     const all = nodes();
     const place = all.findIndex((candidate) => candidate.key === findKey(event));
-    const node = all[place];
-    if (altKey || ctrlKey || metaKey || node === undefined || !(currentTarget instanceof Element)) return;
+    if (altKey || ctrlKey || metaKey || place < 0 || !(currentTarget instanceof Element)) return;
     const step = key === 'Home' ? -place : key === 'End' ? -place - 1 : STEPS[key];
-    const change = VOTES[key];
-    if (step !== undefined) {
-      const next = all.at((place + step) % all.length);
-      currentTarget.querySelector<HTMLElement>(`[data-part="${next?.key}"] button`)?.focus();
-    } else if (change !== undefined && setVotes !== undefined) setVotes(node.key, Math.max(0, node.votes + change));
-    else return;
+    if (step === undefined) return;
+    const next = all.at((place + step) % all.length);
+    currentTarget.querySelector<HTMLElement>(`[data-part="${next?.key}"] button`)?.focus();
     event.preventDefault();
   }
 

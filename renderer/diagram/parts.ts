@@ -6,6 +6,8 @@ import type { Subnet } from './subnets.ts';
 export interface NodeState {
   readonly key: string;
   readonly label: string;
+  /** Set for a member of a running cluster. */
+  readonly nodeId?: number;
   readonly addresses: readonly { readonly link: number; readonly address: string }[];
   readonly mark: ChangeMark | null;
   readonly votes: number;
@@ -41,6 +43,19 @@ export interface LinkState extends LinkRole {
   readonly subnet: Subnet;
   /** `failed` in What if, or its fault on the running cluster. */
   readonly fault: string | null;
+}
+
+export interface DeviceState {
+  readonly host: string;
+  readonly mark: ChangeMark | null;
+  /** Its votes, or the reason why it has none. */
+  readonly state: string;
+  readonly isDown: boolean;
+  /** The ids of the nodes that get its vote. Null for a file, whose connections are drawn as they are designed. */
+  readonly voters: readonly number[] | null;
+  /** Its state on the running cluster, in a word and in a sentence. */
+  readonly label?: string;
+  readonly details?: string;
 }
 
 export const isActive = ({ role }: Pick<LinkRole, 'role'>): boolean => role.endsWith('active');

@@ -1,6 +1,6 @@
 /** The state of each node's connection to each link. Nodes are given by their places in the diagram. Pure. */
 import { byPreference } from './link-roles.ts';
-import type { LinkState, NodeState } from './parts.ts';
+import type { DeviceState, LinkState, NodeState } from './parts.ts';
 
 /** The state of a link between two nodes. `idle`: nothing says that it works. `planned`: it does not exist yet. */
 export type PathState = 'up' | 'down' | 'idle' | 'planned';
@@ -14,6 +14,18 @@ export interface Port {
 
 type PortNode = Pick<NodeState, 'addresses' | 'linksDown' | 'linksSuspect' | 'linksUp' | 'mark' | 'status'>;
 type PortLink = Pick<LinkState, 'fault' | 'link' | 'mark' | 'priority' | 'role'>;
+
+/** It takes the place of a link number in the connections to the QDevice. */
+export const DEVICE_LINK = -1;
+
+export function listDevicePorts(nodes: readonly NodeState[], { isDown, mark, voters }: DeviceState): Port[] {
+  return nodes.map((node, place): Port => {
+    const isNew = node.status === 'joining' || (voters !== null && (mark === 'added' || node.mark === 'added'));
+    const isGone = isDown || mark === 'removed' || node.mark === 'removed' || node.status === 'failed';
+    const isUp = !isGone && (voters?.includes(node.nodeId ?? -1) ?? true);
+    return { place, link: DEVICE_LINK, state: isNew ? 'planned' : isUp ? 'up' : 'idle' };
+  });
+}
 
 /** `stateOf` tells the state of a link between two running nodes. */
 export function listPorts(

@@ -26,6 +26,7 @@ const {
   problems = [],
   fileKey,
   undoKey = '',
+  listEarlier = undefined,
   name = 'corosync.conf',
   language = COROSYNC,
   readOnly = null,
@@ -42,6 +43,8 @@ const {
   fileKey: string;
   /** A new key resets only the undo history. */
   undoKey?: string;
+  /** The texts that led to this one before the editor was opened. Undo returns to them. */
+  listEarlier?: (() => readonly string[]) | undefined;
   /** Read by screen readers. */
   name?: string;
   language?: string;
@@ -75,6 +78,8 @@ const countSteps = (): void =>
   void (undoable.value = { undo: model?.canUndo() === true, redo: model?.canRedo() === true });
 /** Letters that are typed into one field of the form, with pauses shorter than this, are undone together. */
 const ONE_STEP_MS = 1500;
+
+const toOperation = (edit: ReturnType<typeof editsBetween>[number]) => ({ range: rangeOf(edit), text: edit.text });
 
 function show(): void {
   if (model === null) return;
@@ -145,7 +150,13 @@ function keepCursorInView(shown: monaco.editor.ICodeEditor): void {
 
 onMounted(() => {
   if (place.value === null) return;
-  model = newModel(text.value, language);
+  const [first = '', ...later] = [...(listEarlier?.() ?? []), text.value];
+  model = newModel(first, language);
+  for (const next of later) {
+    model.pushEditOperations([], editsBetween(model.getValue(), next).map(toOperation), () => null);
+    model.pushStackElement();
+  }
+  countSteps();
   model.onDidChangeContent(() => {
     text.value = model?.getValue() ?? '';
     // Monaco counts the step after this event.
@@ -233,7 +244,7 @@ watch(text, (fresh) => {
   const isAnnounced = fresh === announced;
   if (isAnnounced) model.popStackElement();
   else if (!typesOn) model.pushStackElement();
-  const operations = edits.map((edit) => ({ range: rangeOf(edit), text: edit.text }));
+  const operations = edits.map(toOperation);
   model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
   if (isAnnounced) model.pushStackElement();
   if (!isInOneLine) followIndentation(model);

@@ -20,6 +20,10 @@ const help = computed(() => PAGES.get(SCREENS_PAGE)?.sections.find(({ anchor }) 
 const fleet = useFleet();
 const root = useTemplateRef('root');
 
+const hasCanvas = computed(
+  () => route.value.screen === 'configuration' || (route.value.screen === 'topology' && fleet.cluster !== null),
+);
+
 const query = ref('');
 const passages = computed(() => listPassages(PAGES));
 const product = computed((): Product | null => {
@@ -45,7 +49,7 @@ function goBack(): void {
   <aside
     ref="root"
     class="help stack-3"
-    :class="{ wide: place !== null }"
+    :class="{ wide: place !== null, floating: place === null && hasCanvas }"
     aria-label="Help"
     data-testid="help"
     @keydown.esc.prevent="goBack()"
@@ -114,6 +118,16 @@ function goBack(): void {
 
 .wide {
   width: clamp(320px, 30vw, 560px);
+}
+
+/* Docking would narrow the canvas, and move its cards. The bar of a draft stays in sight below it. */
+.floating {
+  position: fixed;
+  inset: 38% var(--gap-2) calc(var(--operations-bar) + 96px) auto;
+  z-index: 20;
+  border: 1px solid var(--line-strong);
+  border-radius: var(--radius-3);
+  box-shadow: var(--shadow-3);
 }
 
 .search {

@@ -1,7 +1,6 @@
 <script setup lang="ts">
-import { Cable, ChevronRight, EllipsisVertical, List, Network, Plus, RefreshCw } from '@lucide/vue';
-import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
-import LinksPanel from '../addresses/LinksPanel.vue';
+import { Cable, EllipsisVertical, List, Network, Plus, RefreshCw } from '@lucide/vue';
+import { computed, shallowRef, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, HostView } from '../../electron/host/api.ts';
 import DrillMark from '../drill/DrillMark.vue';
 import DrillPanel from '../drill/DrillPanel.vue';
@@ -35,7 +34,8 @@ import QDevicePanel from '../qdevice/QDevicePanel.vue';
 import { namesOrCount } from '../words/host-words.ts';
 import { canRemove } from '../words/cluster-words.ts';
 import AdoptedPanel from './AdoptedPanel.vue';
-import EnginePanel from './EnginePanel.vue';
+import DraftBar from './DraftBar.vue';
+import EngineSettings from './EngineSettings.vue';
 import FailurePanel from './FailurePanel.vue';
 import FirstSteps from './FirstSteps.vue';
 import FreeHosts from './FreeHosts.vue';
@@ -54,12 +54,13 @@ import ToleranceList from './ToleranceList.vue';
 import TrialPanel from './TrialPanel.vue';
 import { useArrivals } from './arrivals.ts';
 import { addNodeEntries, clusterEntries } from './cluster-menu.ts';
+import { EditorPane, useTopologyDraft } from './draft-on-topology.ts';
 import { linkEntries } from './link-menu.ts';
 import { brokenIn } from '../words/member-links.ts';
 import { keepSame, nodeFacts, type NodeFacts } from '../diagram/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { useTopologyView } from './view-choice.ts';
-import { failLink, toggleFailed, whatIf } from './what-if.ts';
+import { toggleFailed, whatIf } from './what-if.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 
 const fleet = useFleet();
@@ -79,7 +80,6 @@ watch(selected, (now, before) => {
 });
 /** Its panel takes the place of all advice. */
 const trial = computed(() => (cluster.value !== null && isOnTrial(cluster.value) ? cluster.value.trial : undefined));
-const showsSettings = ref(false);
 const failing = computed(() => whatIf.value?.nodeIds ?? []);
 // No failure can be predicted without the votes.
 watch(whatIf, () => cluster.value?.facts.lacksVotes && (whatIf.value = null), { flush: 'sync' });
@@ -113,12 +113,6 @@ const selectedLink = computed(
   () => linkStates.value.find(({ link }) => `${link}` === route.value.query['link']) ?? null,
 );
 
-function selectLink(link: number | null): void {
-  if (whatIf.value !== null && link !== null) return failLink(whatIf.value.link === link ? null : link);
-  const isNew = link !== null && link !== selectedLink.value?.link;
-  goTo({ screen: 'topology', rest: '', query: isNew ? { link: String(link) } : {} }, true);
-}
-
 const subtitle = computed(() => (cluster.value === null ? '' : formatSubtitle(cluster.value)));
 
 const left = useTemplateRef<HTMLElement>('left');
@@ -151,44 +145,44 @@ const pressHosts = (event: PointerEvent, hosts: readonly HostView[]): void =>
 const GUESTS_EVERY_MS = 10_000;
 useGuests().follow(GUESTS_EVERY_MS);
 const moving = useGuestDrag(() => cluster.value, left);
-const dragged = computed(() => drag.value ?? leaving.drag.value ?? moving.drag.value);
+// On the canvas, a node that is dragged is a cable with a label of its own.
+const dragged = computed(() => drag.value ?? (leaving.drag.value?.over ? leaving.drag.value : moving.drag.value));
 
-function select(nodeId: number | null): void {
-  const member = cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null;
-  goTo({ screen: 'topology', rest: member === null || member === selected.value ? '' : member.name }, true);
+function select(nodeId: number | null, link: number | null = null): void {
+  const name = cluster.value?.members.find((one) => one.nodeId === nodeId)?.name ?? '';
+  goTo({ screen: 'topology', rest: name, query: link === null ? {} : { link: String(link) } }, true);
 }
 
-/** With Ctrl or Shift, or while the user asks what would happen, a click simulates the failure of the node. */
-function click(nodeId: number, event: MouseEvent): void {
-  const isMore = event.ctrlKey || event.metaKey || event.shiftKey;
-  if (!isMore && whatIf.value === null) return select(nodeId);
-  if (whatIf.value === null && selectedId.value !== null && selectedId.value !== nodeId) toggleFailed(selectedId.value);
-  toggleFailed(nodeId);
+/** A click in the list. As on the canvas, it simulates the failure of the node with Alt, and during What if. */
+function click(nodeId: number, { altKey }: MouseEvent): void {
+  if (altKey || whatIf.value !== null) toggleFailed(nodeId);
+  else select(nodeId === selectedId.value ? null : nodeId);
 }
+
+const { draft, canvas, whyLocked, showsText, cursorLine, litByText, pick, reveal, discard, pressKey } =
+  useTopologyDraft();
+// The text takes the place of the panels that these need.
+watch([() => whatIf.value !== null, proposed, planned, trial], (now) => now.some(Boolean) && (showsText.value = false));
 
 const memberAt = (target: EventTarget | null): ClusterMember | undefined => {
   const id = target instanceof Element ? target.closest('[data-node]')?.getAttribute('data-node') : null;
   return cluster.value?.members.find(({ nodeId }) => `${nodeId}` === id);
 };
 
-function openPage({ ctrlKey, metaKey, shiftKey, target }: MouseEvent): void {
+function openPage({ target }: MouseEvent): void {
   const member = memberAt(target);
-  if (
-    member !== undefined &&
-    cluster.value?.capabilities.isLive &&
-    whatIf.value === null &&
-    !(ctrlKey || metaKey || shiftKey)
-  )
+  if (member !== undefined && cluster.value?.capabilities.isLive && whatIf.value === null)
     goTo({ screen: 'node', rest: member.name });
 }
 
-function removeNode({ target }: KeyboardEvent): void {
-  const member = memberAt(target);
+/** The canvas handles this key itself, unless it has no file to edit. */
+function removeNode({ defaultPrevented, target }: KeyboardEvent): void {
+  const member = defaultPrevented ? undefined : memberAt(target);
   if (member !== undefined && cluster.value !== null && canRemove(cluster.value))
     dialogs.open({ kind: 'remove-node', clusterId: cluster.value.id, nodeId: member.nodeId });
 }
 
-/** One menu serves all nodes: a hundred of them would cost more than the nodes. */
+/** One menu serves all nodes of the list and the cabling: a hundred of them would cost more than the nodes. */
 const aim = shallowRef<() => MenuEntry[]>(() => []);
 function takeAim({ target }: Event): void {
   const shown = cluster.value;
@@ -238,29 +232,36 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
       </template>
       <LabMenu v-else-if="fleet.lab !== null" :lab="fleet.lab" />
     </template>
-    <div
-      class="topology"
-      :class="{ dragging: dragged !== null }"
-      @keydown.esc="whatIf = null"
-      @pointerdown.capture="moving.press"
-    >
-      <FirstSteps v-if="cluster === null" class="left" />
-      <Menu v-else opens="right-click" :entries="() => aim()">
-        <div ref="left" class="left" @contextmenu.capture="takeAim" @dblclick="openPage" @keydown.delete="removeNode">
+    <div class="stack-0 full-height">
+      <div
+        class="topology"
+        :class="{ dragging: dragged !== null }"
+        @keydown.esc="whatIf = null"
+        @pointerdown.capture="moving.press"
+      >
+        <FirstSteps v-if="cluster === null" class="left" />
+        <div v-else ref="left" class="left" @keydown.delete="removeNode" @keydown="pressKey">
           <LiveDiagram
             v-if="view === 'ring'"
+            ref="diagram"
             :key="cluster.id"
             :cluster="cluster"
             :nodes="nodes"
             :selected="selectedId"
             :links="linkStates"
             :selected-link="selectedLink?.link ?? null"
-            :failure="whatIf"
+            :draft="canvas"
+            :has-draft="draft.isChanged"
+            :why-locked="whyLocked"
+            :lit-by-text="litByText"
             :ghosts="ghosts"
             :gain="gain"
             @ghost="showJoin"
-            @select="click"
-            @select-link="selectLink"
+            @select="select"
+            @edit="draft.edit"
+            @pick="pick"
+            @reveal="reveal"
+            @key="pressKey"
             @press="pressNode"
             @more="openMenu"
           >
@@ -276,110 +277,135 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
               />
             </template>
           </LiveDiagram>
-          <CablingView v-else-if="view === 'cabling'" :cluster="cluster" :selected-link="selectedLink?.link ?? null" />
-          <NodeList v-else :nodes="listed" :selected="selectedId" :failing="failing" @select="click" @more="openMenu">
-            <div v-if="ghosts.length > 0" class="arrivals stack-1">
-              <GhostCard v-for="one in ghosts" :key="one.hostId" :ghost="one" shape="row" @click="showJoin(one)" />
-              <p v-if="gain !== null && drag !== null" class="muted">{{ gain.votes }}: {{ gain.survives }}.</p>
-            </div>
-          </NodeList>
-        </div>
-      </Menu>
-      <aside
-        v-if="cluster !== null || (fleet.startingDemo === null ? fleet.hosts : fleet.freeHosts).length > 0"
-        ref="side"
-        class="side side-column"
-        :class="{ wide: planned !== null || isRunOpen }"
-        aria-label="Nodes and hosts"
-      >
-        <p v-if="leaving.drag.value !== null" class="drop" :class="{ over: leaving.drag.value.over }">
-          Drop {{ leaving.drag.value.name }} here to remove it from {{ cluster?.name }}
-        </p>
-        <template v-if="cluster !== null">
-          <JoinPanel
-            v-if="proposed !== null"
-            ref="joinPanel"
-            :key="proposed.hostIds.join()"
-            :cluster="cluster"
-            :proposed="proposed"
-            :gain="drag === null ? gain : null"
-          />
-          <PlanPanel v-if="planned !== null" :key="planned.opened" :cluster="cluster" :planned="planned" />
-          <RunPanel v-else-if="run !== null && isRunOpen" :key="run.run.id" :cluster="cluster" :view="run" />
-          <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
-          <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
-          <FailurePanel v-if="whatIf !== null" :cluster="cluster" />
-          <DrillPanel
-            v-if="cluster.drill"
-            :key="cluster.drill.last.id"
-            :cluster="cluster"
-            :drill="cluster.drill.last"
-          />
-          <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
-          <LinkDetails
-            v-else-if="selectedLink !== null"
-            :key="`${cluster.id} ${selectedLink.link}`"
-            :cluster="cluster"
-            :link="selectedLink"
-            :offers-cabling="view !== 'cabling'"
-            @cabling="choose('cabling')"
-            @close="selectLink(null)"
-          />
-          <HealthPanel
-            v-if="whatIf === null && !(trial && isExplainedByTrial(cluster))"
-            :cluster="cluster"
-            :is-folded="selected !== null || selectedLink !== null"
-            @what-if="whatIf = NO_FAILURE"
-          >
-            <template #quorum><ToleranceList :cluster="cluster" :broken="broken" /></template>
-          </HealthPanel>
-          <!-- A result stays for a day, and the present state matters more. -->
-          <RunPanel v-if="run && !isRunOpen && !planned" :key="run.run.id" :cluster="cluster" :view="run" />
-          <Menu opens="right-click" :entries="() => aim()">
-            <div @contextmenu.capture="takeAim">
-              <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">
-                <h2>All nodes</h2>
-                <NodeMarks
-                  :cluster="cluster"
-                  :nodes="nodes"
-                  :selected="selectedId"
-                  :failing="failing"
-                  @select="click"
-                />
-              </section>
+          <Menu v-else opens="right-click" :entries="() => aim()">
+            <div class="full-height" @contextmenu.capture="takeAim" @dblclick="openPage">
+              <CablingView v-if="view === 'cabling'" :cluster="cluster" :selected-link="selectedLink?.link ?? null" />
+              <NodeList
+                v-else
+                :nodes="listed"
+                :selected="selectedId"
+                :failing="failing"
+                @select="click"
+                @more="openMenu"
+              >
+                <div v-if="ghosts.length > 0" class="arrivals stack-1">
+                  <GhostCard v-for="one in ghosts" :key="one.hostId" :ghost="one" shape="row" @click="showJoin(one)" />
+                  <p v-if="gain !== null && drag !== null" class="muted">{{ gain.votes }}: {{ gain.survives }}.</p>
+                </div>
+              </NodeList>
             </div>
           </Menu>
-          <QDevicePanel
-            v-if="!cluster.capabilities.changeLive && cluster.quorum.witness !== undefined"
-            :cluster="cluster"
-          />
-          <AdoptedPanel
-            v-if="cluster.adopted !== null && fleet.capture === null"
-            :cluster="cluster"
-            :adopted="cluster.adopted"
-          />
-        </template>
-        <FreeHosts
-          v-if="!trial && fleet.capture === null"
-          :cluster="cluster"
-          :placed-ids="ghosts.map(({ hostId }) => hostId)"
-          @press="pressHosts"
-        />
-        <details
-          v-if="cluster?.capabilities.changeEngine"
-          class="settings"
-          @toggle="showsSettings = ($event.target as HTMLDetailsElement).open"
+        </div>
+        <section
+          v-if="showsText && draft.opened !== null"
+          class="text"
+          aria-label="Text of the draft"
+          @keydown.f6="pressKey"
         >
-          <summary data-testid="cluster-settings">
-            <ChevronRight class="chevron" aria-hidden="true" />Engine, QDevice, name and links
-          </summary>
-          <template v-if="showsSettings">
-            <EnginePanel :cluster="cluster" />
-            <QDevicePanel :cluster="cluster" />
-            <LinksPanel :cluster="cluster" />
+          <EditorPane
+            ref="editor"
+            :model-value="draft.text"
+            :problems="draft.review.problems"
+            :machines="draft.machines"
+            :file-key="draft.opened.clusterId"
+            :undo-key="draft.undoKey"
+            :list-earlier="draft.listEarlier"
+            :origin="draft.against"
+            @update:model-value="draft.edit"
+            @cursor="(line) => (cursorLine = line)"
+            @review="draft.whyNotApply === null && draft.openReview()"
+          />
+        </section>
+        <aside
+          v-else-if="cluster !== null || (fleet.startingDemo === null ? fleet.hosts : fleet.freeHosts).length > 0"
+          ref="side"
+          class="side side-column"
+          :class="{ wide: planned !== null || isRunOpen }"
+          aria-label="Nodes and hosts"
+        >
+          <p v-if="leaving.drag.value !== null" class="drop" :class="{ over: leaving.drag.value.over }">
+            Drop {{ leaving.drag.value.name }} here to remove it from {{ cluster?.name }}
+          </p>
+          <template v-if="cluster !== null">
+            <JoinPanel
+              v-if="proposed !== null"
+              ref="joinPanel"
+              :key="proposed.hostIds.join()"
+              :cluster="cluster"
+              :proposed="proposed"
+              :gain="drag === null ? gain : null"
+            />
+            <PlanPanel v-if="planned !== null" :key="planned.opened" :cluster="cluster" :planned="planned" />
+            <RunPanel v-else-if="run !== null && isRunOpen" :key="run.run.id" :cluster="cluster" :view="run" />
+            <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
+            <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
+            <FailurePanel v-if="whatIf !== null" :cluster="cluster" />
+            <DrillPanel
+              v-if="cluster.drill"
+              :key="cluster.drill.last.id"
+              :cluster="cluster"
+              :drill="cluster.drill.last"
+            />
+            <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
+            <LinkDetails
+              v-else-if="selectedLink !== null"
+              :key="`${cluster.id} ${selectedLink.link}`"
+              :cluster="cluster"
+              :link="selectedLink"
+              :offers-cabling="view !== 'cabling'"
+              @cabling="choose('cabling')"
+              @close="select(null)"
+            />
+            <HealthPanel
+              v-if="whatIf === null && !(trial && isExplainedByTrial(cluster))"
+              :cluster="cluster"
+              :is-folded="selected !== null || selectedLink !== null"
+              @what-if="whatIf = NO_FAILURE"
+            >
+              <template #quorum><ToleranceList :cluster="cluster" :broken="broken" /></template>
+            </HealthPanel>
+            <!-- A result stays for a day, and the present state matters more. -->
+            <RunPanel v-if="run && !isRunOpen && !planned" :key="run.run.id" :cluster="cluster" :view="run" />
+            <Menu opens="right-click" :entries="() => aim()">
+              <div @contextmenu.capture="takeAim">
+                <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">
+                  <h2>All nodes</h2>
+                  <NodeMarks
+                    :cluster="cluster"
+                    :nodes="nodes"
+                    :selected="selectedId"
+                    :failing="failing"
+                    @select="click"
+                  />
+                </section>
+              </div>
+            </Menu>
+            <QDevicePanel
+              v-if="!cluster.capabilities.changeLive && cluster.quorum.witness !== undefined"
+              :cluster="cluster"
+            />
+            <AdoptedPanel
+              v-if="cluster.adopted !== null && fleet.capture === null"
+              :cluster="cluster"
+              :adopted="cluster.adopted"
+            />
           </template>
-        </details>
-      </aside>
+          <FreeHosts
+            v-if="!trial && fleet.capture === null"
+            :cluster="cluster"
+            :placed-ids="ghosts.map(({ hostId }) => hostId)"
+            @press="pressHosts"
+          />
+          <EngineSettings v-if="cluster?.capabilities.changeEngine" :cluster="cluster" />
+        </aside>
+      </div>
+      <DraftBar
+        v-if="cluster !== null && (draft.isChanged || showsText)"
+        v-model:shows-text="showsText"
+        :cluster="cluster"
+        @reveal="reveal"
+        @discard="discard"
+      />
     </div>
     <DragLabel v-if="dragged !== null" :drag="dragged" />
   </ScreenFrame>
@@ -388,7 +414,15 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 <style scoped>
 .topology {
   display: flex;
-  height: 100%;
+  flex: 1;
+  min-height: 0;
+  overflow-y: auto;
+}
+
+.text {
+  flex: 0 0 38%;
+  min-width: 0;
+  border-left: 1px solid var(--line);
 }
 
 .dragging {
@@ -404,38 +438,6 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 
 .arrivals {
   margin-top: var(--gap-3);
-}
-
-.settings {
-  border-top: 1px solid var(--line);
-}
-
-.settings > summary {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-  padding: var(--gap-3) var(--gap-4);
-  color: var(--text-muted);
-  list-style: none;
-  cursor: pointer;
-}
-
-.settings > summary:hover {
-  color: var(--text);
-}
-
-.settings > summary:focus-visible {
-  outline-offset: -2px;
-}
-
-.chevron {
-  width: 14px;
-  height: 14px;
-  transition: transform var(--quick) var(--ease);
-}
-
-.settings[open] .chevron {
-  transform: rotate(90deg);
 }
 
 .drop {
@@ -469,7 +471,10 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 @media (max-width: 760px) {
   .topology {
     display: block;
-    height: auto;
+  }
+
+  .text {
+    height: 380px;
   }
 
   .left {

@@ -86,6 +86,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',
       text: 'Add a link…',
+      isOnCanvas: true,
       icon: Plus,
       ...blocked,
       run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
@@ -94,6 +95,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       kind: 'item',
       text: hasQDevice ? 'Remove the QDevice…' : 'Add a QDevice…',
       icon: Scale,
+      isOnCanvas: true,
       ...blocked,
       run: () => dialogs.open({ kind: hasQDevice ? 'remove-witness' : 'add-witness', clusterId }),
     }),

@@ -30,6 +30,7 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       text: `Simulate failure of link ${link}`,
       icon: Unplug,
       chosen: isFailing,
+      isOnCanvas: true,
       ...(cluster.facts.lacksVotes && { disabled: true, why: 'The votes are unknown.' }),
       run: () => {
         failLink(isFailing ? null : link);

@@ -3,17 +3,19 @@ import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { machineOf } from '../addresses/address-offers.ts';
 import { linksOf } from '../addresses/choices.ts';
 import type { Problem } from '../../agent/core/health/presenter/problems.ts';
+import type { DraftRing } from '../configuration/canvas/draft-ring.ts';
 import { applyEvidence, listPartitions, readPaths } from '../diagram/link-evidence.ts';
 import { predictRoles } from '../diagram/link-roles.ts';
-import { listLiveStates } from '../diagram/live-state.ts';
+import { listDeviceVoters, listLiveStates } from '../diagram/live-state.ts';
 import type { NodeFacts } from '../diagram/node-facts.ts';
-import { namePartition, type LinkState, type NodeState } from '../diagram/parts.ts';
+import { namePartition, type DeviceState, type LinkState, type NodeState } from '../diagram/parts.ts';
 import { listPorts, type Port } from '../diagram/ports.ts';
 import { describeSubnet } from '../diagram/subnets.ts';
 import { describeLinkFault, type BrokenPair } from '../words/member-links.ts';
+import { qdeviceWords } from '../words/qdevice-words.ts';
 import { standbyWords } from '../words/standby-words.ts';
 import { count } from '../words/time.ts';
-import { findLostPaths, outcomeOf, type Failure } from './outcome.ts';
+import { findLostPaths, outcomeOf, QDEVICE_KEY, type Failure } from './outcome.ts';
 
 /** A host that is on its way into the cluster (join/ghosts.ts). */
 interface Ghost {
@@ -22,7 +24,8 @@ interface Ghost {
   readonly nodeId: number | null;
 }
 
-export const nodeKey = (nodeId: number): string => `node ${nodeId}`;
+/** `withDraft()` gives a member the key that it has in the file. */
+const nodeKey = (nodeId: number): string => `member ${nodeId}`;
 export const linkKey = (link: number): string => `link ${link}`;
 /** A host that corosync.conf names already stands in the place of that node. */
 export const ghostKey = ({ hostId, nodeId }: Ghost): string => (nodeId === null ? `host ${hostId}` : nodeKey(nodeId));
@@ -82,6 +85,7 @@ export function listLiveNodes(
         ...UNCHANGED,
         key: nodeKey(nodeId),
         label: name,
+        nodeId,
         addresses: addresses.map(({ address, link }) => ({ address, link })),
         votes,
         status: isJoining ? 'joining' : failure?.nodeIds.includes(nodeId) ? 'failed' : status,
@@ -153,18 +157,70 @@ export function listLiveLinks(
   });
 }
 
+export function findLiveDevice(
+  cluster: ClusterView,
+  hosts: readonly HostView[],
+  failure: Failure | null,
+): DeviceState | null {
+  const { witness } = cluster.quorum;
+  if (witness === undefined) return null;
+  const { label = 'Unknown', name = witness.host, sentence = '', tone } = qdeviceWords(cluster, hosts) ?? {};
+  const isFailed = failure?.parts.includes(QDEVICE_KEY) === true;
+  const state = isFailed ? 'failed' : tone === 'good' ? count(witness.votes, 'vote') : label.toLowerCase();
+  const voters = listDeviceVoters(cluster);
+  return { host: name, mark: null, state, isDown: isFailed || tone === 'warn', voters, label, details: sentence };
+}
+
+/**
+ * Lays the nodes of the file over those of the cluster. A member keeps its state, and gets the key of its node in the file. With
+ * `showsEdits` it also gets the values of the draft, and the nodes that the draft adds follow the members.
+ */
+export function withDraft(live: readonly NodeState[], drafted: readonly NodeState[], showsEdits: boolean): NodeState[] {
+  const members = live.map((node): NodeState => {
+    const own =
+      node.nodeId === undefined || node.status === 'joining'
+        ? undefined
+        : drafted.find(({ nodeId }) => nodeId === node.nodeId);
+    if (own === undefined) return node;
+    const { addresses, key, label, mark, votes, votesBefore } = own;
+    if (!showsEdits) return { ...node, key };
+    const { badge: _, ...withoutBadge } = node;
+    const problem = node.problem ?? (mark === null ? null : own.problem);
+    return {
+      ...(votesBefore === null ? node : withoutBadge),
+      key,
+      addresses,
+      label,
+      mark,
+      votes,
+      votesBefore,
+      problem,
+    };
+  });
+  const arrives = ({ label }: NodeState): boolean =>
+    live.some((node) => node.status === 'joining' && node.label === label);
+  const added = drafted.filter((node) => showsEdits && node.mark === 'added' && !arrives(node));
+  return members.toSpliced(members.filter(({ nodeId }) => nodeId !== undefined).length, 0, ...added);
+}
+
+/** `draft` is null unless the diagram shows its edits. */
 export function listLivePorts(
   cluster: ClusterView,
   nodes: readonly NodeState[],
   links: readonly LinkState[],
   failure: Failure | null,
+  draft: DraftRing | null = null,
 ): Port[] {
-  const ids = cluster.members.map(({ nodeId }) => nodeId);
   const stateOf = readPaths(cluster);
   const isLost = findLostPaths(cluster, failure);
+  const moved = nodes.map(({ key }) => draft?.nodes.find((node) => node.key === key)?.changedLinks ?? []);
+  const added = links.flatMap(({ link, mark }) => (mark === 'added' ? link : []));
+  const isNew = (place: number, link: number): boolean =>
+    nodes[place]?.mark === 'added' || moved[place]?.includes(link) === true;
   return listPorts(nodes, links, (from, to, link) => {
-    const a = ids[from] ?? 0;
-    const b = ids[to] ?? 0;
+    if (added.includes(link) || isNew(from, link)) return 'planned';
+    const a = nodes[from]?.nodeId ?? 0;
+    const b = nodes[to]?.nodeId ?? 0;
     return isLost(a, link) || isLost(b, link) ? 'down' : stateOf(a, b, link);
   });
 }

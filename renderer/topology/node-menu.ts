@@ -41,6 +41,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     text: `Simulate failure of ${name}`,
     icon: Skull,
     chosen: isFailing,
+    isOnCanvas: true,
     ...(cluster.facts.lacksVotes && { disabled: true, why: 'The votes are unknown.' }),
     run: () => {
       toggleFailed(nodeId);

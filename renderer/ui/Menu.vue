@@ -18,6 +18,8 @@ export type MenuEntry =
       readonly chosen?: boolean;
       /** The palette finds it by another entry already. */
       readonly isNotInPalette?: true;
+      /** The canvas has an entry of its own for it. */
+      readonly isOnCanvas?: true;
       readonly testId?: string;
       run(): void;
     };

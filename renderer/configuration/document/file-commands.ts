@@ -3,7 +3,7 @@ import { onScopeDispose, watch } from 'vue';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import type { FileCommand } from '../../../electron/host/api.ts';
 import { isDesktop, localFiles, onLocalFileEvents, servesLocalFiles } from '../../connection/local-files.ts';
-import { goTo } from '../../routing/route.ts';
+import { goTo, route } from '../../routing/route.ts';
 import { handIn } from '../../stores/intake.ts';
 import { pressed } from '../../ui/shortcuts.ts';
 import { useLocalConf } from '../local-file.ts';
@@ -46,7 +46,8 @@ export async function runFileCommand(command: FileCommand): Promise<void> {
 /** The cluster's editor returns when the last file is closed. */
 export async function closeDocument(id?: string): Promise<void> {
   const local = useLocalConf();
-  if ((await local.close(id)) && local.documents.length === 0) goTo({ screen: 'configuration', rest: '' });
+  if ((await local.close(id)) && local.documents.length === 0 && route.value.screen !== 'topology')
+    goTo({ screen: 'configuration', rest: '' });
 }
 
 /** Some form fields hand over their value only when they lose the focus. */

@@ -21,7 +21,7 @@ import SelectInput from '../../ui/SelectInput.vue';
 import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import type { Machine } from '../../addresses/address-offers.ts';
-import { showQuorumChanges } from '../picture/quorum-notice.ts';
+import { showQuorumChanges } from '../canvas/quorum-notice.ts';
 import NodeTable from './NodeTable.vue';
 import { nameOfSetting, situationOf } from './setting-words.ts';
 import SettingRow from './SettingRow.vue';

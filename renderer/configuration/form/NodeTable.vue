@@ -11,7 +11,7 @@ import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
-import { showQuorumChanges } from '../picture/quorum-notice.ts';
+import { showQuorumChanges } from '../canvas/quorum-notice.ts';
 
 /** The nodelist as a table with a row per node and a column per link. */
 const text = defineModel<string>({ required: true });

@@ -1,6 +1,6 @@
 /** Starts the procedure that a change of nodes or of the QDevice needs on a running cluster. An edit of corosync.conf cannot make it. */
 import { defineStore } from 'pinia';
-import { computed, shallowRef } from 'vue';
+import { computed, shallowRef, watch } from 'vue';
 import { model, parse, type ConfNode } from '../../../agent/core/conf/index.ts';
 import { findMembershipEdits, type MembershipEdit } from '../../../agent/core/conf/membership-edits.ts';
 import { suggestAlgorithm } from '../../../agent/core/conf/qdevice-edits.ts';
@@ -31,6 +31,10 @@ export const useProcedures = defineStore('conf-procedures', () => {
 
   /** Set while the dialog for a join is open. `typed` is the node of the draft that it is about. */
   const joinRequest = shallowRef<{ readonly typed: ConfNode | null } | null>(null);
+  watch(
+    () => fleet.cluster?.id,
+    () => (joinRequest.value = null),
+  );
 
   const joinableHosts = computed(() => {
     const { cluster } = fleet;

@@ -59,9 +59,9 @@ test('without any host, a capture shows its guests, its health check and What if
   assert.deepEqual(await page.locator('main button:disabled, [data-testid=cluster-menu]').allInnerTexts(), []);
   await page.getByTestId('node-hp1').click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Simulate failure' }).waitFor();
-  assert.equal(await page.getByRole('menuitem', { name: /^(?!Copy|Simulate)/ }).count(), 0);
+  assert.equal(await page.getByRole('menuitem', { name: /^(?!Copy|Edit|Simulate)/ }).count(), 0);
   await page.keyboard.press('Escape');
-  await page.getByTestId('node-hp1').click({ modifiers: ['Control'] });
+  await page.getByTestId('node-hp1').click({ modifiers: ['Alt'] });
   await page.getByTestId('what-if-outcome').getByText('Stays quorate').waitFor();
   await page.getByTestId('what-if-effects').getByText('moves to').first().waitFor();
   await view.screenshot('captures/what-if');

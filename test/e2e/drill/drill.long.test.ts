@@ -27,7 +27,7 @@ test('What if starts a drill, whose report Timeline keeps', async (context) => {
     assert.deepEqual(await accessibilityProblems(page), []);
   }
 
-  await page.getByTestId('node-pve1').click({ modifiers: ['Control'] });
+  await page.getByTestId('node-pve1').click({ modifiers: ['Alt'] });
   await page.getByTestId('what-if-drill').click();
   await shows('drill-refusals', /HA does not manage vm:110 on pve1/);
   await page.getByTestId('drill-guests').selectOption('migrate');

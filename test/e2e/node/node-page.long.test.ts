@@ -71,7 +71,8 @@ test('the page shows what waits, refreshes only by its button, and marks as old 
   await page.setViewportSize({ width: 1440, height: 1250 });
   const updates = page.getByTestId('node-updates');
 
-  await page.getByTestId('node-pve2').dblclick();
+  await page.getByTestId('node-pve2').click({ button: 'right' });
+  await page.getByTestId('menu-node-page').click();
   await updates.getByText('No updates available. The package lists were refreshed 3 days ago.').waitFor();
   await page.getByTestId('needs-reboot').getByText(NEXT).waitFor();
   assert.deepEqual([/#\/node\/pve2/.test(page.url()), refreshes], [true, 0]);

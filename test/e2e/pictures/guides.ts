@@ -113,7 +113,7 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
   async 'move-network'(scene) {
     await open(scene, 'Configuration');
     await scene.page.getByTestId('draft-link-0').click({ button: 'right' });
-    await scene.page.getByRole('menuitem', { name: 'Remove link 0' }).click();
+    await scene.page.getByRole('menuitem', { name: /^Remove link 0/ }).click();
     await scene.capture();
     assert.deepEqual(linksOf(await applyAndKeep(scene)), [1, 2]);
   },

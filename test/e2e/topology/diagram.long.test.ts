@@ -99,9 +99,9 @@ test('a link is selected by keyboard, and shows all pairs and its physical path'
   served.show(invent({ nodes: 3, brokenLink: [2] }));
   await at('node-pve1').getByRole('button').first().focus();
   await page.keyboard.press('ArrowRight');
-  await page.keyboard.press('Enter');
+  await page.keyboard.press('Space');
   await page.getByRole('region', { name: 'Details of pve2' }).waitFor();
-  for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
+  for (const key of ['Tab', 'Tab', 'Space']) await page.keyboard.press(key);
   await shows('link-details', /Link 1\s*partly down/);
   await at('link-details')
     .getByRole('row', { name: /^pve1 down 1 flap \d+ µs MTU 1500 0 flaps$/ })
@@ -131,7 +131,7 @@ test('What if fails a switch and a NIC, and says what moves or stops', async () 
   await shows('what-if-outcome', 'No quorum');
   await page.keyboard.press('Escape');
   await at('view-ring').click();
-  await at('node-pve1').click({ modifiers: ['Control'] });
+  await at('node-pve1').click({ modifiers: ['Alt'] });
   await shows('what-if-guests', /web.*dns/);
   await review('what-if-node');
   await page.keyboard.press('Escape');
@@ -205,7 +205,7 @@ test('stopped workloads are drawn with their reasons, and raise no alarm', async
 test('What if shows its own votes in the diagram', async () => {
   served.show(invent({ nodes: 3 }));
   await shows('quorum-summary', '3 of 3 votes');
-  for (const name of ['pve1', 'pve2']) await at(`node-${name}`).click({ modifiers: ['Control'] });
+  for (const name of ['pve1', 'pve2']) await at(`node-${name}`).click({ modifiers: ['Alt'] });
   await shows('quorum-summary', /No quorum\s*1 of 3 votes.*simulated/s);
   await page.keyboard.press('Escape');
 });

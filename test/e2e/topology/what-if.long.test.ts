@@ -14,7 +14,7 @@ test('a failover is promised with all nodes online, and not with one of them dow
   const shows = (text: RegExp): Promise<void> =>
     page.getByTestId('what-if-outcome').filter({ hasText: text }).waitFor();
 
-  await page.getByTestId('node-pve1').click({ modifiers: ['Control'] });
+  await page.getByTestId('node-pve1').click({ modifiers: ['Alt'] });
   await shows(/Stays quorate.*moves to pve2 or pve3.*HA acts 110–220 s after the failure/s);
   await view.screenshot('what-if-moves');
 

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { diagnose, linksOf, model, parse, type ConfFacts } from '../../../agent/core/conf/index.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { machinesOf, type Machine } from '../../../renderer/addresses/address-offers.ts';
-import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
+import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
 import {
   describeDrop,
   findKeyGesture,
   planGesture,
   type Gesture,
-} from '../../../renderer/configuration/picture/gestures.ts';
+} from '../../../renderer/configuration/canvas/gestures.ts';
 
 const FILE: ConfFacts = { dialect: 'corosync3', hasTree: false, running: null };
 const NODE: Gesture = { kind: 'add-node' };
@@ -236,4 +236,17 @@ test('any sequence of gestures keeps comments, indentation and line endings, and
     }
   }
   assert.equal(accepted.size, 8);
+});
+
+test('a gesture on several nodes changes all of them in one edit, or none', () => {
+  const aim = { part: 'node 0', others: ['node 2'] };
+  const listVotes = (text: string): number[] => model(parse(text)).nodelist.map(({ votes }) => votes);
+  const heavy = play(THREE, [set('node 2', 'votes', '3'), { kind: 'add-votes', votes: 1, ...aim }]);
+  assert.deepEqual(listVotes(heavy), [2, 1, 4]);
+  assert.deepEqual(listVotes(play(heavy, [{ kind: 'set', field: 'votes', value: '5', ...aim }])), [5, 1, 5]);
+  const connected = play(THREE, [{ kind: 'connect', link: 5, ...aim }]);
+  assert.deepEqual([linksOf(connected), addressesOn(connected, 1).split(' ').length], [[0, 1], 2]);
+  assert.equal(addressesOn(play(THREE, [{ kind: 'remove', ...aim }]), 0), '10.0.0.12');
+  assert.match(refusalOf(THREE, { kind: 'remove', part: 'node 0', others: ['node 1', 'node 2'] }), /at least one node/);
+  assert.match(refusalOf(THREE, { kind: 'set', field: 'name', value: 'db', ...aim }), /its own name/);
 });

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { newConf, setValue, type Dialect } from '../../../agent/core/conf/index.ts';
 import { linkSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import { machinesOf } from '../../../renderer/addresses/address-offers.ts';
-import { chooseCards } from '../../../renderer/diagram/card-styles.ts';
-import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
-import { findLinkRoles } from '../../../renderer/configuration/picture/link-roles.ts';
-import { findLinkFaults } from '../../../renderer/configuration/picture/live-links.ts';
-import { findLiveParts } from '../../../renderer/configuration/picture/live-nodes.ts';
+import { chooseCards, keepCards } from '../../../renderer/diagram/card-styles.ts';
+import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
+import { findLinkRoles } from '../../../renderer/configuration/canvas/link-roles.ts';
+import { findLinkFaults } from '../../../renderer/configuration/canvas/live-links.ts';
+import { findLiveParts } from '../../../renderer/configuration/canvas/live-nodes.ts';
 import { shortenAddresses } from '../../../renderer/diagram/short-addresses.ts';
 import { describeSubnet } from '../../../renderer/diagram/subnets.ts';
 import { tracePort, type Box } from '../../../agent/core/conf/diagram/network-layout.ts';
@@ -109,9 +109,10 @@ const overlap = (a: Box, b: Box): boolean =>
 const longName = (id: number): string => `rhel-ha-prod-db${String(id).padStart(2, '0')}.fra1.example.com`;
 const toCards = (nodes: ReturnType<typeof createNodes>) => nodes.map((node) => ({ ...node, label: node.name }));
 /** The editor's stage in a window of 1100x700, and in one of 1440x900. */
-const SMALL = { width: 574, height: 320 };
-const LARGE = { width: 677, height: 450 };
-const EDITOR = { summaryHeight: 42, hasNodeSlot: true, hasLinkSlot: true };
+const SMALL = { width: 574, height: 360 };
+const LARGE = { width: 677, height: 500 };
+const EDITOR = { summaryHeight: 36, hasNodeSlot: true, hasLinkSlot: true };
+const TOPOLOGY = { summaryHeight: 100, hasSparePlace: true, hasLinkSlot: true, footroom: 84 };
 
 test('up to 32 nodes with 8 links fit in both window sizes, and no card covers a link or the line of another node', () => {
   for (const stage of [SMALL, LARGE])
@@ -119,18 +120,32 @@ test('up to 32 nodes with 8 links fit in both window sizes, and no card covers a
       for (const links of [1, 2, 8]) {
         const name = `${count} nodes, ${links} links, ${stage.width} px`;
         const nodes = toCards(createNodes(count, links, ipv6, longName));
-        const { layout, names } = chooseCards(nodes, upTo(links), { ...EDITOR, stage }) ?? assert.fail(name);
+        const { layout, names } =
+          chooseCards(nodes, upTo(links), { ...EDITOR, stage, nodes: count, links }) ?? assert.fail(name);
         assert.equal(new Set(names).size, count, name);
         assert.equal(layout.bars.length, links, name);
         assert.ok((links === 8 && stage === SMALL) || layout.bottom <= stage.height, name);
-        const summary = { x: 0, y: layout.summaryTop, width: stage.width, height: EDITOR.summaryHeight };
-        const slots = [layout.nodeSlot ?? assert.fail(name), layout.linkSlot ?? assert.fail(name)];
+        const summary = { x: 0, y: layout.grid.summaryTop, width: stage.width, height: EDITOR.summaryHeight };
+        const slots = [...(layout.nodeSlot === null ? [] : [layout.nodeSlot]), layout.linkSlot ?? assert.fail(name)];
         const boxes = [summary, ...layout.places, ...layout.bars, ...slots];
         for (const [index, box] of boxes.entries()) {
           assert.ok(box.x >= 0 && box.x + box.width <= stage.width && box.y >= 0, name);
           assert.ok(box.y + box.height <= layout.bottom, name);
           assert.ok(!boxes.slice(index + 1).some((other) => overlap(box, other)), name);
         }
+        assert.deepEqual(
+          layout.places.toSorted((a, b) => a.y - b.y || a.x - b.x),
+          layout.places,
+          `${name}: reading order`,
+        );
+        const listLines = (isAbove: boolean): number[] =>
+          layout.places.flatMap((card, place) =>
+            card.isAbove === isAbove ? upTo(links).map((bar) => tracePort(layout, place, bar)?.x ?? 0) : [],
+          );
+        assert.ok(
+          listLines(true).every((upper) => listLines(false).every((lower) => Math.abs(upper - lower) >= 4)),
+          `${name}: two lines meet`,
+        );
         for (const place of upTo(count))
           for (const [index, bar] of layout.bars.entries()) {
             const { barY, cardY, x } = tracePort(layout, place, index) ?? assert.fail(name);
@@ -142,7 +157,23 @@ test('up to 32 nodes with 8 links fit in both window sizes, and no card covers a
 });
 
 test('eight nodes keep both addresses in a small window, and 32 keep their names', () => {
-  const choose = (count: number) => chooseCards(toCards(createNodes(count, 2)), [0, 1], { ...EDITOR, stage: SMALL });
+  const choose = (count: number) =>
+    chooseCards(toCards(createNodes(count, 2)), [0, 1], { ...EDITOR, stage: SMALL, nodes: count, links: 2 });
   assert.deepEqual([choose(8)?.rows, choose(8)?.addresses[1]?.[7]], ['all', '10.10.20.8']);
   assert.equal(choose(32)?.names[31], 'pve32');
+});
+
+test('one more node moves no card of Topology, whatever the size of the cluster', () => {
+  for (const stage of [
+    { width: 772, height: 520 },
+    { width: 920, height: 720 },
+  ])
+    for (const count of upTo(33).slice(1)) {
+      const nodes = toCards(createNodes(count, 2));
+      const room = { ...TOPOLOGY, stage, nodes: count, links: 2 };
+      const cards = chooseCards(nodes, [0, 1], room, 3) ?? assert.fail(`${count} nodes`);
+      const grown = keepCards(cards, [...nodes, { label: '', addresses: [] }], [0, 1], { ...room, nodes: count + 1 });
+      assert.deepEqual(grown?.layout.places.slice(0, count), cards.layout.places, `${count} nodes, ${stage.width} px`);
+      assert.ok(count > 8 || cards.rows === 'all', `${count} nodes have their addresses at ${stage.width} px`);
+    }
 });

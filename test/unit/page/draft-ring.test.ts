@@ -13,8 +13,8 @@ import {
 } from '../../../agent/core/conf/setting-edits.ts';
 import type { Result } from '../../../agent/core/result.ts';
 import { likeAddress } from '../../../renderer/addresses/address-offers.ts';
-import { draftRing, partsAt } from '../../../renderer/configuration/picture/draft-ring.ts';
-import { votesWithout } from '../../../renderer/configuration/picture/what-if.ts';
+import { draftRing, partsAt } from '../../../renderer/configuration/canvas/draft-ring.ts';
+import { votesWithout } from '../../../renderer/configuration/canvas/what-if.ts';
 import { versionNotes } from '../../../renderer/configuration/version-note.ts';
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);

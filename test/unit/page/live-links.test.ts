@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
-import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
-import { findLinkFaults } from '../../../renderer/configuration/picture/live-links.ts';
+import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
+import { findLinkFaults } from '../../../renderer/configuration/canvas/live-links.ts';
 import { describeLinkFault } from '../../../renderer/words/member-links.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 

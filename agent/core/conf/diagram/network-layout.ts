@@ -22,44 +22,62 @@ export type Place = Box & { readonly isAbove: boolean };
 export interface NetworkRequest {
   readonly stage: Size;
   readonly nodes: number;
+  /** The number of bars. */
   readonly links: number;
   readonly card: Size;
   /** The height of the vote summary above the nodes. */
   readonly summaryHeight: number;
-  /** Room is left for the button that adds a node. */
+  /** The place after the last node is shown, for the button that adds a node. */
   readonly hasNodeSlot?: boolean;
-  /** One more bar follows those of the links, for the button that adds a link. */
+  /** One more bar follows the others, for the button that adds a link. */
   readonly hasLinkSlot?: boolean;
+  /** The grid has a place for one more node, so that its arrival moves no other. */
+  readonly hasSparePlace?: boolean;
+  /** The layout leaves this height free at the bottom, if the stage has enough. */
+  readonly footroom?: number;
   /** The layout may be higher than the stage. */
   readonly mayScroll?: boolean;
 }
 
-export interface NetworkLayout {
+/** The places that nodes fill in reading order: first those above the bars, and then those below them. */
+export interface Grid {
+  readonly card: Size;
+  /** The number of places above the bars, and below them. */
+  readonly columns: number;
+  readonly lowerColumns: number;
+  /** With two tiers, a side has two rows, and the lines of the outer one pass between the cards of the inner one. */
+  readonly tiers: 1 | 2;
+  readonly left: number;
+  readonly pitch: number;
+  /** The lower row is shifted by this distance. Otherwise two lines would meet, and look like a cable between their nodes. */
+  readonly shift: number;
   readonly summaryTop: number;
+  readonly barsTop: number;
+  readonly barHeight: number;
+  readonly barGap: number;
+  /** The distance between the bars and the nearest cards. */
+  readonly stub: number;
+}
+
+export interface NetworkLayout {
+  readonly grid: Grid;
   readonly places: readonly Place[];
-  /** By link. */
   readonly bars: readonly Box[];
+  /** Null also while the grid is full. */
   readonly nodeSlot: Box | null;
   readonly linkSlot: Box | null;
   /** The distance between the lines of one node. It is 0 where they have no room, and share one line. */
   readonly portSpacing: number;
-  /** The distance between the bars and the nearest cards. */
-  readonly stub: number;
   /** The lower edge, with its margin. */
   readonly bottom: number;
 }
 
-interface Arrangement {
-  /** With two sides, odd nodes stand above the bars and even ones below, like the ports of a switch. A new node then moves no other. */
-  readonly sides: 1 | 2;
-  /** With two tiers, every second card of a side stands farther out, and its lines pass between its neighbors. */
-  readonly tiers: 1 | 2;
-}
-
 const MARGIN = 12;
 const MAX_IN_ONE_ROW = 4;
+/** The first nodes of a new file stand in one row. */
+const MIN_COLUMNS_WITH_SLOT = 3;
 const MAX_GAP = 32;
-const SLOT = { minWidth: 28, narrowWidth: 44, gap: 8 };
+const MIN_SHIFT = 36;
 /** A bar has room for its subnet, priority and state. */
 const MIN_BAR_WIDTH = 440;
 /** The lines of a small card stay close together, so that they are not taken for those of its neighbor. */
@@ -70,91 +88,118 @@ const SUMMARY_GAP = [8, 32] as const;
 const STUB = [14, 44] as const;
 const BAR_GAP = [4, 12] as const;
 
-/** The horizontal measures; null if the stage is too narrow. */
-function fitColumns({ card, hasNodeSlot, links, nodes, stage }: NetworkRequest, { sides, tiers }: Arrangement) {
-  const columns = Math.ceil(nodes / sides);
+const isChip = ({ height }: Size): boolean => height < 40;
+const measureTier = (card: Size): number => card.height + (isChip(card) ? 8 : 14);
+/** An alarm hangs below its card. */
+const measureMargin = (card: Size): number => (isChip(card) ? 8 : 14);
+const countBars = ({ hasLinkSlot, links }: NetworkRequest): number => links + Number(hasLinkSlot === true);
+const countPlaces = ({ hasSparePlace, nodes }: NetworkRequest): number => nodes + Number(hasSparePlace === true);
+
+/** Centres an upper row of `wanted` cards. Null if the stage is too narrow. */
+function fitColumns(request: NetworkRequest, wanted: number, tiers: 1 | 2) {
+  const { card, links, nodes, stage } = request;
   const minGap = tiers === 2 ? 8 + 5 * Math.min(2, Math.max(0, links - 1)) : card.width < 100 ? 4 : 8;
-  const measure = (gap: number): number =>
-    nodes === 0 ? 0 : card.width + ((columns - 1) * (card.width + gap)) / tiers;
-  const isSlotBeside = hasNodeSlot === true && (tiers === 2 || nodes % sides === 0);
-  const room = stage.width - 2 * MARGIN - measure(minGap) - (isSlotBeside ? SLOT.gap : 0);
-  if (room < (isSlotBeside ? SLOT.minWidth : 0)) return null;
-  const slotWidth = !isSlotBeside ? 0 : room >= card.width ? card.width : Math.min(room, SLOT.narrowWidth);
-  const extra = Math.min(MAX_GAP - minGap, ((room - slotWidth) * tiers) / Math.max(1, columns));
-  const gap = minGap + extra;
-  const width = measure(gap) + (isSlotBeside && nodes > 0 ? SLOT.gap + extra / tiers : 0) + slotWidth;
-  return { gap, slotWidth, width, pitch: (card.width + gap) / tiers };
+  const minPitch = (card.width + minGap) / tiers;
+  const overhang = countPlaces(request) < 2 * wanted ? 0 : Math.min(MIN_SHIFT, minPitch / 2);
+  const room = stage.width - 2 * MARGIN - card.width - (wanted - 1) * minPitch - overhang;
+  if (room < 0) return null;
+  const pitch = minPitch + Math.min((MAX_GAP - minGap) / tiers, room / (wanted + 1));
+  const width = card.width + (wanted - 1) * pitch;
+  const shift = overhang === 0 ? pitch / 2 : Math.min(pitch / 2, stage.width - 2 * MARGIN - width);
+  const left = Math.min((stage.width - width) / 2, stage.width - MARGIN - width - (overhang === 0 ? 0 : shift));
+  const further = nodes > wanted || tiers === 2 ? 0 : Math.floor((stage.width - MARGIN - left - width) / pitch);
+  const columns = wanted + further;
+  const isLowerFull = left + shift + (columns - 1) * pitch + card.width <= stage.width - MARGIN + 1;
+  return { columns, lowerColumns: isLowerFull ? columns : columns - 1, left, pitch, shift };
 }
 
-function arrange(request: NetworkRequest, arrangement: Arrangement): NetworkLayout | null {
-  const { card, hasLinkSlot, hasNodeSlot, links, nodes, stage, summaryHeight } = request;
-  const { sides, tiers } = arrangement;
-  const columns = fitColumns(request, arrangement);
-  if (columns === null) return null;
+function planGrid(request: NetworkRequest, wanted: number, tiers: 1 | 2): Grid | null {
+  const { card, footroom = 0, hasNodeSlot, mayScroll, nodes, stage, summaryHeight } = request;
+  const horizontal = fitColumns(request, wanted, tiers);
+  if (horizontal === null) return null;
+  const bars = countBars(request);
+  const barHeight = bars > 4 ? 20 : 24;
+  const rowHeight = card.height + (tiers - 1) * measureTier(card);
+  const countRows = (places: number): number => (places > horizontal.columns ? 2 : 1);
+  const rows = countRows(countPlaces(request));
+  const measureGaps = (at: 0 | 1): number => SUMMARY_GAP[at] + rows * STUB[at] + Math.max(0, bars - 1) * BAR_GAP[at];
+  const free =
+    stage.height - measureMargin(card) - summaryHeight - rows * rowHeight - bars * barHeight - measureGaps(0);
+  if (free < 0 && mayScroll !== true) return null;
 
-  const barCount = links + Number(hasLinkSlot === true);
-  const barHeight = barCount > 4 ? 20 : 24;
-  const tierStep = card.height + (card.height < 40 ? 8 : 14);
-  const sideHeight = card.height + (tiers - 1) * tierStep;
-  const measureGaps = (at: 0 | 1): number =>
-    SUMMARY_GAP[at] + sides * STUB[at] + Math.max(0, barCount - 1) * BAR_GAP[at];
-  const solid = summaryHeight + sides * sideHeight + barCount * barHeight;
-  // An alarm hangs below its card.
-  const margin = card.height < 40 ? 8 : 14;
-  const free = stage.height - margin - solid - measureGaps(0);
-  const growth = Math.min(Math.max(0, free), measureGaps(1) - measureGaps(0));
+  const unused = Math.max(0, rows - countRows(nodes + Number(hasNodeSlot === true))) * (rowHeight + STUB[0]);
+  const spare = Math.max(0, free - Math.max(0, footroom - unused));
+  const growth = Math.min(spare, measureGaps(1) - measureGaps(0));
   const grow = ([least, most]: readonly [number, number]): number =>
     Math.floor(least + ((most - least) * growth) / (measureGaps(1) - measureGaps(0)));
-
   const stub = grow(STUB);
-  const summaryTop = Math.floor(Math.max(0, free - growth) * 0.42);
-  const barsTop = summaryTop + summaryHeight + grow(SUMMARY_GAP) + sideHeight + stub;
-  const barPitch = barHeight + grow(BAR_GAP);
-  const barsBottom = barsTop + Math.max(0, barCount * barPitch - grow(BAR_GAP));
-  const left = (stage.width - columns.width) / 2;
-  const placeAt = (index: number): Place => {
-    const column = Math.floor(index / sides);
-    const isAbove = index % sides === 0;
-    const distance = stub + (column % tiers) * tierStep;
-    const y = isAbove ? barsTop - distance - card.height : barsBottom + distance;
-    return { ...card, x: Math.round(left + column * columns.pitch), y, isAbove };
-  };
-  const barWidth = Math.round(Math.min(stage.width - 2 * MARGIN, Math.max(MIN_BAR_WIDTH, columns.width + 48)));
-  const barAt = (index: number): Box => ({
-    x: Math.round((stage.width - barWidth) / 2),
-    y: barsTop + index * barPitch,
-    width: barWidth,
-    height: barHeight,
-  });
-  const slotWidth = Math.floor(columns.slotWidth);
-  const beside = { ...placeAt(0), x: Math.round(left + columns.width - slotWidth), width: slotWidth };
-  const spacing = (tiers === 2 ? Math.min(columns.gap - 8, card.width - 16) : card.width - 16) / Math.max(1, links - 1);
-  return {
-    summaryTop,
-    places: Array.from({ length: nodes }, (_, index) => placeAt(index)),
-    bars: Array.from({ length: links }, (_, index) => barAt(index)),
-    nodeSlot: hasNodeSlot !== true ? null : slotWidth > 0 ? beside : placeAt(nodes),
-    linkSlot: hasLinkSlot === true ? barAt(links) : null,
-    portSpacing:
-      spacing < MIN_PORT_SPACING
-        ? 0
-        : Math.min(card.height < 40 ? PORT_SPACING.small : PORT_SPACING.large, Math.floor(spacing)),
-    stub,
-    bottom: barsBottom + (sides === 2 ? stub + sideHeight : 0) + margin,
-  };
+  // A single row leaves room for a second one where it can.
+  const rest = spare - growth;
+  const lowest = rows === 1 && rest >= rowHeight + stub ? rest - rowHeight - stub : rest;
+  const summaryTop = Math.floor(Math.min(lowest, (rest + unused) * 0.42));
+  const barsTop = summaryTop + summaryHeight + grow(SUMMARY_GAP) + rowHeight + stub;
+  return { ...horizontal, card, tiers, summaryTop, barsTop, barHeight, barGap: grow(BAR_GAP), stub };
 }
 
-const ONE_ROW: Arrangement = { sides: 1, tiers: 1 };
-const TWO_SIDES: readonly Arrangement[] = [
-  { sides: 2, tiers: 1 },
-  { sides: 2, tiers: 2 },
-];
+/** Null if the grid has no place for one of the nodes. */
+export function fillGrid(grid: Grid, request: Omit<NetworkRequest, 'card'>): NetworkLayout | null {
+  const { barGap, barHeight, barsTop, card, columns, left, lowerColumns, pitch, shift, stub, tiers } = grid;
+  const { hasLinkSlot, hasNodeSlot, links, mayScroll, nodes, stage } = request;
+  const barsBottom = barsTop + Math.max(0, countBars({ ...request, card }) * (barHeight + barGap) - barGap);
+  const placeAt = (index: number): Place => {
+    const isAbove = index < columns;
+    const onSide = isAbove ? index : index - columns;
+    const inFirstRow = Math.ceil((isAbove ? columns : lowerColumns) / tiers);
+    const isFirstRow = tiers === 1 || onSide < inFirstRow;
+    const column = isFirstRow ? onSide * tiers : 2 * (onSide - inFirstRow) + 1;
+    const distance = stub + (tiers === 2 && isFirstRow === isAbove ? measureTier(card) : 0);
+    const y = isAbove ? barsTop - distance - card.height : barsBottom + distance;
+    return { ...card, x: Math.round(left + column * pitch + (isAbove ? 0 : shift)), y, isAbove };
+  };
+  const isOnStage = ({ height, y }: Box): boolean =>
+    mayScroll === true || y + height + measureMargin(card) <= stage.height;
+  const places = Array.from({ length: nodes }, (_, index) => placeAt(index));
+  const vacant = columns + lowerColumns - nodes;
+  if (vacant < 0 || !places.every(isOnStage) || (mayScroll !== true && barsBottom > stage.height)) return null;
+  const nodeSlot = hasNodeSlot === true && vacant > 0 && isOnStage(placeAt(nodes)) ? placeAt(nodes) : null;
+  const boxes = [...places, ...(nodeSlot === null ? [] : [nodeSlot])];
+
+  const from = Math.max(MARGIN, Math.round(Math.min(left - 24, (stage.width - MIN_BAR_WIDTH) / 2)));
+  const to = Math.min(
+    stage.width - MARGIN,
+    Math.max(stage.width - from, ...boxes.map(({ width, x }) => x + width + 24)),
+  );
+  const barAt = (index: number): Box => ({
+    x: from,
+    y: barsTop + index * (barHeight + barGap),
+    width: to - from,
+    height: barHeight,
+  });
+  const between = tiers === 2 ? 2 * pitch - card.width - 8 : Infinity;
+  const spacing = Math.min(between, card.width - 16, Math.max(shift / 2, shift - 24)) / Math.max(1, links - 1);
+  return {
+    grid,
+    places,
+    bars: Array.from({ length: links }, (_, index) => barAt(index)),
+    nodeSlot,
+    linkSlot: hasLinkSlot === true ? barAt(links) : null,
+    portSpacing:
+      spacing < MIN_PORT_SPACING ? 0 : Math.min(PORT_SPACING[isChip(card) ? 'small' : 'large'], Math.floor(spacing)),
+    bottom: Math.max(barsBottom, ...boxes.map(({ height, y }) => y + height)) + measureMargin(card),
+  };
+}
 
 /** The simplest layout that fits; null if there is none. */
 export function layOutNetwork(request: NetworkRequest): NetworkLayout | null {
-  for (const arrangement of request.nodes <= MAX_IN_ONE_ROW ? [ONE_ROW, ...TWO_SIDES] : [...TWO_SIDES, ONE_ROW]) {
-    const layout = arrange(request, arrangement);
-    if (layout !== null && (request.mayScroll === true || layout.bottom <= request.stage.height)) return layout;
+  const { hasNodeSlot, nodes } = request;
+  const all = countPlaces(request);
+  const shown = hasNodeSlot === true ? Math.max(all, MIN_COLUMNS_WITH_SLOT) : nodes;
+  const oneRow = [shown, nodes, all].map((columns) => [columns, 1] as const);
+  const twoRows = ([1, 2] as const).map((tiers) => [Math.ceil(all / 2), tiers] as const);
+  for (const [columns, tiers] of nodes <= MAX_IN_ONE_ROW ? [...oneRow, ...twoRows] : [...twoRows, ...oneRow]) {
+    const grid = planGrid(request, Math.max(1, columns), tiers);
+    const layout = grid && fillGrid(grid, request);
+    if (layout !== null) return layout;
   }
   return null;
 }
@@ -170,7 +215,8 @@ export interface PortLine {
 
 /** `place` and `bar` are indexes into the layout. */
 export function tracePort(layout: NetworkLayout, place: number, bar: number): PortLine | null {
-  const { bars, linkSlot, places, portSpacing, stub } = layout;
+  const { bars, linkSlot, places, portSpacing } = layout;
+  const { stub } = layout.grid;
   const card = places[place];
   const own = bars[bar];
   if (card === undefined || own === undefined) return null;

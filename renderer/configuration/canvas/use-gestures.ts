@@ -1,27 +1,17 @@
 /** Carries out the gestures of the diagram: it changes the text, or starts the procedure that a running cluster needs. */
 import { computed, ref } from 'vue';
-import type { ConfFacts } from '../../../agent/core/conf/index.ts';
 import { nextLink } from '../../../agent/core/conf/link-edits.ts';
 import { whyNoQDeviceAdded } from '../../../agent/core/conf/qdevice-edits.ts';
 import { err, type Result } from '../../../agent/core/result.ts';
-import type { ClusterView } from '../../../electron/host/api.ts';
-import type { Machine } from '../../addresses/address-offers.ts';
 import { whyUnavailable, whyNotReconfigure } from '../../words/procedure-words.ts';
 import { useProcedures, whyNotStarted } from '../membership/procedures.ts';
-import type { DraftRing } from './draft-ring.ts';
 import { planGesture, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import { showQuorumChanges } from './quorum-notice.ts';
+import type { CanvasDraft } from './use-diagram.ts';
 
-interface GestureProps {
-  readonly ring: DraftRing;
-  readonly facts: ConfFacts;
-  readonly cluster: ClusterView | null;
-  readonly machines: readonly Machine[];
-}
-
-export function useGestures(props: GestureProps, setText: (text: string) => void) {
+export function useGestures(draft: CanvasDraft, setText: (text: string) => void) {
   const context = computed((): GestureContext => {
-    const { cluster, facts, machines, ring } = props;
+    const { cluster, facts, machines, ring } = draft;
     const live = cluster && {
       // A name means nothing to plain Corosync, so an edit renames its node.
       renames: cluster.capabilities.runsWorkloads,
@@ -34,7 +24,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
   const askedLink = ref<number | null>(null);
 
   function whyNotNow(effect: Effect): string | null {
-    const { cluster, facts, ring } = props;
+    const { cluster, facts, ring } = draft;
     if (cluster === null || effect.kind === 'edit') return null;
     if (effect.kind === 'new-address') return whyNotReconfigure(cluster);
     const kind = effect.kind === 'ask' ? effect.about : effect.edit.kind;
@@ -52,7 +42,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
   }
 
   function carryOut(effect: Effect): void {
-    const { cluster, facts, ring } = props;
+    const { cluster, facts, ring } = draft;
     if (effect.kind === 'edit') {
       if (effect.text === ring.text) return;
       // Adding the first node creates the quorum section, so there is no change of its options to announce.

@@ -2,23 +2,23 @@
 import { Plus } from '@lucide/vue';
 
 /** The empty place for another node or link. */
-defineProps<{ label: string; keys: string; isBar?: boolean; isNarrow?: boolean }>();
+defineProps<{ label: string; keys: string; isBar?: boolean }>();
 </script>
 
 <template>
   <button
     type="button"
-    class="add row-1"
+    class="add-slot row-1"
     :class="{ bar: isBar }"
     :title="`${label} (${keys})`"
     :aria-keyshortcuts="keys"
   >
-    <Plus class="icon-14" aria-hidden="true" /><span :class="{ unseen: isNarrow }">{{ label }}</span>
+    <Plus class="icon-14" aria-hidden="true" /><span class="label">{{ label }}</span>
   </button>
 </template>
 
 <style scoped>
-.add {
+.add-slot {
   justify-content: center;
   padding: 0;
   border: 1px dashed var(--line-strong);
@@ -28,6 +28,16 @@ defineProps<{ label: string; keys: string; isBar?: boolean; isNarrow?: boolean }
   font: var(--type-s);
   white-space: nowrap;
   cursor: pointer;
+  container-type: inline-size;
+}
+
+/* The place of a small card has room for the sign only. */
+@container (width < 90px) {
+  .label {
+    position: absolute;
+    opacity: 0;
+    pointer-events: none;
+  }
 }
 
 .bar {
@@ -36,7 +46,7 @@ defineProps<{ label: string; keys: string; isBar?: boolean; isNarrow?: boolean }
   border-radius: var(--radius-full);
 }
 
-.add:hover {
+.add-slot:hover {
   border-color: var(--accent);
   color: var(--accent);
 }

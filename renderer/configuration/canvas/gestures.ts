@@ -15,18 +15,25 @@ import { count } from '../../words/time.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
 import { findNodeSubject, findSubnetSubject } from './new-address.ts';
 
-/** `part` is the key of a node, a link, the QDevice or the votes. */
+interface Aim {
+  /** The key of a node, a link, the QDevice or the votes. */
+  readonly part: string;
+  /** The keys of the nodes that are selected together with that one. */
+  readonly others?: readonly string[];
+}
+
 export type Gesture =
   | { readonly kind: 'add-node' }
   | { readonly kind: 'add-link' }
   | { readonly kind: 'add-qdevice' }
-  | { readonly kind: 'remove'; readonly part: string }
+  | (Aim & { readonly kind: 'remove' })
+  | (Aim & { readonly kind: 'add-votes'; readonly votes: number })
   /** `link` is null for a new link. */
-  | { readonly kind: 'connect'; readonly part: string; readonly link: number | null }
+  | (Aim & { readonly kind: 'connect'; readonly link: number | null })
   | { readonly kind: 'connect-all'; readonly link: number }
   | { readonly kind: 'prefer'; readonly link: number }
   /** `field`: `name`, `votes`, `link NUMBER`, `subnet`, `priority` or `host`. */
-  | { readonly kind: 'set'; readonly part: string; readonly field: string; readonly value: string };
+  | (Aim & { readonly kind: 'set'; readonly field: string; readonly value: string });
 
 export type Effect =
   /** `part` gets the focus, and its `field` opens. */
@@ -152,8 +159,42 @@ function removeQDevice({ facts, live, ring }: GestureContext): Planned {
     : toEdit(ok(withoutQDevice(ring.text, facts)));
 }
 
-function planOnPart(gesture: Extract<Gesture, { part: string }>, context: GestureContext): Planned {
+/** Changes all of the nodes in one edit, or none of them. */
+function planOnNodes(gesture: Extract<Gesture, Aim>, nodes: readonly DraftNode[], context: GestureContext): Planned {
   const { facts, live, ring } = context;
+  if (gesture.kind === 'connect') {
+    const link = linksOf(ring.text).find((own) => own === gesture.link);
+    const next = link === undefined ? nextLink(ring.text, facts.dialect) : ok(link);
+    if (!next.ok) return toEdit(next);
+    const indexes = listUnconnected(ring, next.value).filter((index) => nodes.some((node) => node.index === index));
+    return connect(indexes, next.value, gesture.part, context);
+  }
+  if (gesture.kind === 'remove' && live !== null && nodes.some(({ mark }) => mark !== 'added'))
+    return err('Nodes leave a running cluster one at a time. Select one node.');
+  const change = (text: string, { index: at, votes }: DraftNode): Result<string, string> => {
+    const index = at ?? -1;
+    if (gesture.kind === 'remove') return withoutNode(text, index, facts);
+    if (gesture.kind === 'add-votes') return withNodeVotes(text, index, String(Math.max(0, votes + gesture.votes)));
+    if (gesture.field === 'votes') return withNodeVotes(text, index, gesture.value);
+    if (gesture.field === 'name' || gesture.value !== '') return err('Each node needs its own name and addresses.');
+    return withNodeAddress(
+      text,
+      { index, link: Number(gesture.field.replace('link ', '')), address: '' },
+      facts.dialect,
+    );
+  };
+  // A removal changes the indexes of the nodes after it.
+  const made = nodes
+    .toSorted((a, b) => (b.index ?? 0) - (a.index ?? 0))
+    .reduce<Result<string, string>>((text, node) => (text.ok ? change(text.value, node) : text), ok(ring.text));
+  return toEdit(made);
+}
+
+function planOnPart(gesture: Extract<Gesture, Aim>, context: GestureContext): Planned {
+  const { facts, live, ring } = context;
+  const aimed = [gesture.part, ...(gesture.others ?? [])];
+  const nodes = ring.nodes.filter(({ key, mark }) => aimed.includes(key) && mark !== 'removed');
+  if (nodes.length > 1 || gesture.kind === 'add-votes') return planOnNodes(gesture, nodes, context);
   const isAimed = ({ key, mark }: Pick<DraftNode, 'key' | 'mark'>): boolean =>
     key === gesture.part && mark !== 'removed';
   const node = ring.nodes.find(isAimed);
@@ -198,6 +239,7 @@ export function planGesture(gesture: Gesture, context: GestureContext): Planned 
     case 'prefer':
       return prefer(gesture.link, ring);
     case 'remove':
+    case 'add-votes':
     case 'connect':
     case 'set':
       return planOnPart(gesture, context);
@@ -214,6 +256,8 @@ export function describeDrop(gesture: Gesture, context: GestureContext): string 
     const { algorithm = '', votes = 0 } = after.quorum.device ?? {};
     return `Add a QDevice with ${count(votes, 'vote')} (${algorithm})`;
   }
+  if (gesture.others?.length)
+    return `Connect ${count(gesture.others.length + 1, 'node')} to ${gesture.link === null ? 'a new link' : `link ${gesture.link}`}`;
   const node = context.ring.nodes.find(({ key }) => key === gesture.part);
   const added = after.nodelist[node?.index ?? -1]?.addresses.find(({ link }) =>
     node?.addresses.every((entry) => entry.link !== link),
@@ -225,6 +269,7 @@ export function describeDrop(gesture: Gesture, context: GestureContext): string 
 
 /** These need Shift, because a plain letter may end a shortcut of the page, such as `g n`. */
 const ADDITIONS = { N: 'add-node', L: 'add-link', Q: 'add-qdevice' } as const;
+const VOTES: Readonly<Record<string, number>> = { '+': 1, '=': 1, '-': -1 };
 
 /** The gesture for a key. `part` has the focus, and is null on the background. */
 export function findKeyGesture(key: string, hasShift: boolean, part: string | null, ring: DraftRing): Gesture | null {
@@ -233,5 +278,7 @@ export function findKeyGesture(key: string, hasShift: boolean, part: string | nu
   if (part === null || part === ring.quorum.key) return null;
   if (key === 'Delete' || key === 'Backspace') return { kind: 'remove', part };
   const isNode = ring.nodes.some((node) => node.key === part);
+  const votes = VOTES[key];
+  if (isNode && votes !== undefined) return { kind: 'add-votes', part, votes };
   return isNode && /^[0-7]$/.test(key) ? { kind: 'connect', part, link: Number(key) } : null;
 }

@@ -13,7 +13,7 @@ export function listNodeStates(
   failed: readonly string[] | null,
 ): NodeState[] {
   return nodes.map((node) => {
-    const { key, label, mark, votes, votesBefore } = node;
+    const { key, label, mark, nodeId, votes, votesBefore } = node;
     const problem = problemOf(node, problems);
     const reason = live.offline[key];
     const {
@@ -39,6 +39,7 @@ export function listNodeStates(
     return {
       key,
       label,
+      ...(nodeId !== null && mark !== 'added' && { nodeId }),
       addresses: node.addresses,
       mark,
       votes,

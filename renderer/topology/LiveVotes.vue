@@ -4,18 +4,15 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import type { Gain } from '../join/gain.ts';
 import type { Ghost } from '../join/ghosts.ts';
 import { namePartition } from '../diagram/parts.ts';
-import QDeviceButton from '../diagram/QDeviceButton.vue';
 import { voteBars } from '../diagram/vote-bars.ts';
 import VoteSummary from '../diagram/VoteSummary.vue';
-import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
 import { count } from '../words/time.ts';
-import { qdeviceWords } from '../words/qdevice-words.ts';
 import { centreWords, partsOf } from './islands.ts';
-import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY } from './outcome.ts';
-import { togglePart, whatIf } from './what-if.ts';
+import { describeOutcome, isFailure, outcomeOf } from './outcome.ts';
+import { whatIf } from './what-if.ts';
 
-/** The votes of a running cluster or of each of its partitions, and its QDevice. */
+/** The votes of a running cluster or of each of its partitions. The slot lies over them. */
 const { cluster, gain, ghosts } = defineProps<{
   cluster: ClusterView;
   /** It takes the place of the present votes while hosts are proposed. */
@@ -27,7 +24,6 @@ const { cluster, gain, ghosts } = defineProps<{
 
 const MAX_PARTITIONS = 3;
 
-const fleet = useFleet();
 const parts = computed(() => partsOf(cluster));
 const gained = computed(() => {
   if (gain === null) return null;
@@ -50,15 +46,6 @@ const simulated = computed(() => {
   } as const;
   return { words, quorate, bars: voteBars({ ...cluster.quorum, totalVotes: votes }) };
 });
-const device = computed(() => qdeviceWords(cluster, fleet.allHosts));
-const isDeviceFailed = computed(() => whatIf.value?.parts.includes(QDEVICE_KEY) === true);
-const deviceState = computed(() =>
-  isDeviceFailed.value
-    ? 'failed'
-    : device.value?.tone === 'good'
-      ? count(cluster.quorum.witness?.votes ?? 0, 'vote')
-      : (device.value?.label.toLowerCase() ?? ''),
-);
 </script>
 
 <template>
@@ -90,22 +77,13 @@ const deviceState = computed(() =>
         and {{ count(parts.length - MAX_PARTITIONS, 'more partition') }}
       </p>
     </template>
-    <QDeviceButton
-      v-if="device !== null"
-      :host="device.name"
-      :state="deviceState"
-      :is-down="isDeviceFailed || device.tone === 'warn'"
-      :aria-pressed="isDeviceFailed"
-      :title="`${device.sentence} Click to simulate its failure.`"
-      :data-state="device.label"
-      data-testid="witness"
-      @click="togglePart(QDEVICE_KEY)"
-    />
+    <slot />
   </div>
 </template>
 
 <style scoped>
 .centre {
+  position: relative;
   display: flex;
   flex-direction: column;
   align-items: center;

@@ -1,4 +1,4 @@
-/** The part of the editor's diagram that is selected, and the one whose fields are open. The selection follows the keyboard focus. */
+/** The parts of the canvas that are selected, and the one whose fields are open. The selection follows the keyboard focus. */
 import { computed, nextTick, onDeactivated, ref, shallowRef, watch, type Ref } from 'vue';
 import type { DraftRing, RingPart } from './draft-ring.ts';
 
@@ -22,6 +22,18 @@ export function useSelection(
     null,
   );
 
+  /** The keys of several nodes that are selected together; otherwise empty. */
+  const group = shallowRef<readonly string[]>([]);
+  const listNodeKeys = (): string[] => ring().nodes.flatMap(({ key, mark }) => (mark === 'removed' ? [] : key));
+  // A key is a position in the nodelist, so after a removal it would mean another node.
+  watch(
+    () =>
+      ring()
+        .nodes.map(({ key, nodeId }) => `${key} ${nodeId}`)
+        .join(),
+    () => (group.value = []),
+  );
+
   function findPart(key: string | null): RingPart | null {
     const { links, nodes, quorum, witness } = ring();
     return [...nodes, ...links, quorum, witness].find((part) => part?.key === key && part.mark !== 'removed') ?? null;
@@ -36,7 +48,20 @@ export function useSelection(
     (element?.querySelector('button') ?? element ?? stage.value)?.focus();
   }
 
+  /** Selects the nodes among these parts, or all nodes. */
+  function selectNodes(keys: readonly string[] | 'all', focusKey?: string): void {
+    const nodes = listNodeKeys().filter((key) => keys === 'all' || keys.includes(key));
+    select(nodes.find((key) => key === focusKey) ?? nodes[0] ?? '');
+    group.value = nodes.length > 1 ? nodes : [];
+  }
+
+  /** The other nodes that a gesture on this part applies to. */
+  const listOthers = (key: string): string[] =>
+    group.value.includes(key) ? group.value.filter((other) => other !== key) : [];
+
+  /** A part outside of the group ends it. */
   function select(key: string): void {
+    if (!group.value.includes(key)) group.value = [];
     focus(key);
     onPick(findPart(key));
   }
@@ -78,5 +103,5 @@ export function useSelection(
     },
   };
   const selected = computed(() => opened.value?.key ?? focused.value);
-  return { selected, opened, listeners, findPart, focus, select, open, close, leave };
+  return { selected, group, opened, listeners, findPart, listOthers, focus, select, selectNodes, open, close, leave };
 }

@@ -4,8 +4,10 @@ import { computed, ref } from 'vue';
 import { transportOf } from '../../../agent/core/conf/defaults.ts';
 import { parse } from '../../../agent/core/conf/index.ts';
 import type { Result } from '../../../agent/core/result.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
 import { offersFor } from '../../addresses/address-offers.ts';
 import LinkNumber from '../../diagram/LinkNumber.vue';
+import { useDialogs } from '../../stores/dialogs.ts';
 import Button from '../../ui/Button.vue';
 import { MAX_PRIORITY, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import InlineField from './InlineField.vue';
@@ -15,20 +17,25 @@ import QuorumRule from './QuorumRule.vue';
 import Stepper from './Stepper.vue';
 
 /** The fields of a node, a link, the QDevice or the quorum options. Those of a node are laid out like its card. */
-const { context, part, plan, perform } = defineProps<{
+const { cluster, context, part, others, plan, perform } = defineProps<{
   context: GestureContext;
+  cluster: ClusterView | null;
   /** The key of the part. */
   part: string;
+  /** The keys of the nodes that are edited together with it. */
+  others: readonly string[];
   /** That of a link, as its bar shows it. */
   subnet: string;
   plan: (gesture: Gesture) => Result<Effect, string>;
   perform: (gesture: Gesture) => void;
 }>();
 const emit = defineEmits<{ edit: [text: string]; close: [] }>();
-defineSlots<{ link(shown: { link: number }): unknown }>();
 
 const ring = computed(() => context.ring);
 const node = computed(() => ring.value.nodes.find(({ key }) => key === part) ?? null);
+const votes = computed(
+  () => new Set(ring.value.nodes.filter(({ key }) => key === part || others.includes(key)).map((own) => own.votes)),
+);
 const link = computed(() => ring.value.links.find(({ key }) => key === part) ?? null);
 const device = computed(() => (part === ring.value.witness?.key ? ring.value.conf.quorum.device : null));
 const links = computed(() => ring.value.links.filter(({ mark }) => mark !== 'removed').map((entry) => entry.link));
@@ -42,7 +49,7 @@ const priorityHint = computed(() => {
 });
 
 function validate(field: string, value: string): string | null {
-  const planned = plan({ kind: 'set', part, field, value });
+  const planned = plan({ kind: 'set', part, others, field, value });
   return planned.ok ? null : planned.error;
 }
 
@@ -63,7 +70,13 @@ function listOffers(on: number) {
 const numberError = ref<string | null>(null);
 function setNumber(field: string, typed: string): void {
   numberError.value = validate(field, typed.trim());
-  if (numberError.value === null) perform({ kind: 'set', part, field, value: typed.trim() });
+  if (numberError.value === null) perform({ kind: 'set', part, others, field, value: typed.trim() });
+}
+
+const isChanged = computed(() => ring.value.text !== context.facts.running);
+function changeLive(on: number): void {
+  emit('close');
+  if (cluster !== null) useDialogs().open({ kind: 'addresses', clusterId: cluster.id, link: on });
 }
 
 function remove(): void {
@@ -74,8 +87,9 @@ function remove(): void {
 
 <template>
   <div v-if="node !== null" class="stack-1">
-    <InlineField class="name" v-bind="bind('name', 'Node name', node.name ?? '')" placeholder="name" />
-    <div v-for="on in links" :key="on" class="address">
+    <h2 v-if="others.length > 0" class="name">{{ others.length + 1 }} nodes</h2>
+    <InlineField v-else class="name" v-bind="bind('name', 'Node name', node.name ?? '')" placeholder="name" />
+    <div v-for="on in others.length > 0 ? [] : links" :key="on" class="address">
       <LinkNumber class="number" :link="on" :is-active="false" :is-down="false" />
       <InlineField
         class="mono"
@@ -91,13 +105,14 @@ function remove(): void {
       />
     </div>
     <div class="row-2 small-text" data-field="votes">
-      <span class="fills faint truncate">{{ node.nodeId === null ? '' : `ID ${node.nodeId}` }}</span>
+      <span v-if="others.length > 0" class="fills faint truncate">{{ votes.size > 1 ? 'They differ.' : 'Each' }}</span>
+      <span v-else class="fills faint truncate">{{ node.nodeId === null ? '' : `ID ${node.nodeId}` }}</span>
       <span class="muted">Votes</span>
       <Stepper
         :value="node.writtenVotes"
         :standard="1"
-        :label="`Votes of ${node.label}`"
-        @set="(votes) => setNumber('votes', votes)"
+        :label="`Votes of ${others.length > 0 ? 'each selected node' : node.label}`"
+        @set="(typed) => setNumber('votes', typed)"
         @done="emit('close')"
       />
     </div>
@@ -128,7 +143,16 @@ function remove(): void {
         <Button v-if="links.length > 1" size="s" :icon="Trash2" data-testid="remove-link" @click="remove()">
           Remove link {{ link.link }}
         </Button>
-        <slot name="link" :link="link.link" />
+        <Button
+          v-if="cluster?.capabilities.changeLive"
+          size="s"
+          :disabled="cluster.writability === 'read-only' || isChanged"
+          :title="isChanged ? 'Apply or discard your edit first.' : 'Step by step, while the cluster keeps running'"
+          data-testid="open-addresses"
+          @click="changeLive(link.link)"
+        >
+          Change addresses live…
+        </Button>
       </div>
     </template>
     <template v-else-if="device !== null">
@@ -153,6 +177,7 @@ function remove(): void {
 }
 
 .name {
+  font-size: inherit;
   font-weight: 600;
 }
 

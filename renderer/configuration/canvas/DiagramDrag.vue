@@ -6,14 +6,19 @@ import { steady } from '../../ui/steady.ts';
 import { describeDrop, type Gesture, type GestureContext } from './gestures.ts';
 
 /**
- * Drags a cable from a node to a link, or the QDevice into the diagram. Only this component follows the pointer, so the diagram is not
- * rendered during a drag.
+ * Drags a cable from a node to a link, the QDevice into the diagram, or a frame around nodes. Only this component follows the pointer, so
+ * the diagram is not rendered during a drag.
  */
 const props = defineProps<{ stage: HTMLElement | null; context: GestureContext }>();
-const emit = defineEmits<{ drop: [gesture: Gesture] }>();
+const emit = defineEmits<{ drop: [gesture: Gesture]; frame: [keys: string[]] }>();
 
 /** The cable starts here. Null while the QDevice is dragged. */
-const start = shallowRef<{ readonly part: string; readonly x: number; readonly y: number } | null>(null);
+const start = shallowRef<{
+  readonly part: string;
+  readonly others: string[];
+  readonly x: number;
+  readonly y: number;
+} | null>(null);
 /** The bar or the stage under the pointer. It keeps its last value when the button is released. */
 const target = shallowRef<Element | null>(null);
 const { drag, press } = useHostDrag(toRef(props, 'stage'), () => {
@@ -38,7 +43,12 @@ const gesture = steady((): Gesture | null => {
   if (target.value === null) return null;
   if (start.value === null) return { kind: 'add-qdevice' };
   const link = target.value.getAttribute('data-link');
-  return { kind: 'connect', part: start.value.part, link: link === null ? null : Number(link) };
+  return {
+    kind: 'connect',
+    part: start.value.part,
+    others: start.value.others,
+    link: link === null ? null : Number(link),
+  };
 });
 const isDragging = computed(() => drag.value !== null);
 const preview = computed(() =>
@@ -47,10 +57,10 @@ const preview = computed(() =>
     : { text: describeDrop(gesture.value, props.context), box: target.value.getBoundingClientRect() },
 );
 
-function pressNode(event: PointerEvent, part: string): void {
+function pressNode(event: PointerEvent, part: string, others: string[]): void {
   const elements = props.stage?.querySelectorAll('[data-link], [data-new-link]') ?? [];
   bars = [...elements].map((element) => ({ element, box: element.getBoundingClientRect() }));
-  start.value = { part, x: event.clientX, y: event.clientY };
+  start.value = { part, others, x: event.clientX, y: event.clientY };
   target.value = null;
   press(event, [part], 'Drop on a link to connect');
 }
@@ -60,7 +70,37 @@ function pressQDevice(event: PointerEvent): void {
   target.value = null;
   press(event, [], 'QDevice');
 }
-defineExpose({ pressNode, pressQDevice });
+
+const corner = shallowRef({ x: 0, y: 0 });
+const framing = useHostDrag(shallowRef(document.body), () => {
+  const { bottom, left, right, top } = lastFrame;
+  const keys = [...(props.stage?.querySelectorAll('[data-part]') ?? [])].flatMap((element) => {
+    const box = element.getBoundingClientRect();
+    const isTouched = box.left < right && box.right > left && box.top < bottom && box.bottom > top;
+    return isTouched ? (element.getAttribute('data-part') ?? []) : [];
+  });
+  emit('frame', keys);
+});
+let lastFrame = new DOMRect();
+const frame = computed(() => {
+  const { x, y } = corner.value;
+  const end = framing.drag.value;
+  return end && new DOMRect(Math.min(x, end.x), Math.min(y, end.y), Math.abs(end.x - x), Math.abs(end.y - y));
+});
+watch(frame, (now) => (lastFrame = now ?? lastFrame), { flush: 'sync' });
+
+function pressBackground(event: PointerEvent): void {
+  corner.value = { x: event.clientX, y: event.clientY };
+  framing.press(event, [], '');
+}
+defineExpose({ pressNode, pressQDevice, pressBackground, isDragging });
+
+const styleOf = ({ height, width, x, y }: DOMRect) => ({
+  left: `${x}px`,
+  top: `${y}px`,
+  width: `${width}px`,
+  height: `${height}px`,
+});
 
 /** The cable is a rotated bar, which the compositor moves without a repaint. */
 const cable = computed(() => {
@@ -73,17 +113,10 @@ const cable = computed(() => {
 </script>
 
 <template>
-  <Teleport v-if="drag !== null" to="body">
-    <div
-      v-if="preview !== null"
-      class="target"
-      :style="{
-        left: `${preview.box.x}px`,
-        top: `${preview.box.y}px`,
-        width: `${preview.box.width}px`,
-        height: `${preview.box.height}px`,
-      }"
-    ></div>
+  <Teleport v-if="frame !== null" to="body"><div class="target frame" :style="styleOf(frame)"></div></Teleport>
+  <!-- Outside of the canvas, the page says what a drop of the node does. -->
+  <Teleport v-if="drag !== null && (drag.over || start === null)" to="body">
+    <div v-if="preview !== null" class="target" :style="styleOf(preview.box)"></div>
     <div v-if="cable !== null" class="cable" :style="{ transform: cable }"></div>
     <DragLabel :drag="{ ...drag, name: preview?.text ?? drag.name }" data-testid="drag-label" />
   </Teleport>
@@ -101,6 +134,11 @@ const cable = computed(() => {
   border: 2px solid var(--accent);
   border-radius: 12px;
   background: color-mix(in oklab, var(--accent) 10%, transparent);
+}
+
+.frame {
+  border-width: 1px;
+  border-radius: 2px;
 }
 
 .cable {
