@@ -38,9 +38,12 @@ export async function checkCluster(
       return examined.ok ? examined.value : { name: member.name, reason: examined.error };
     }),
   );
-  const { findings, members } = fleet.cluster(clusterId);
   const checkup = checkUp({ ...fleet.observed(clusterId), ...(ignoresOperation && { operation: null }) }, asked);
-  const live = [...members.flatMap((member) => member.findings ?? []), ...findings];
+  // A fault that has ended during the check must not stay until the next one.
+  const live = [before, fleet.cluster(clusterId)].flatMap(({ findings, members }) => [
+    ...members.flatMap((member) => member.findings ?? []),
+    ...findings,
+  ]);
   return sanitized({ ...checkup, news: listNews(checkup, live), atMs: Date.now() });
 }
 
