@@ -10,6 +10,7 @@ const { spawn } = require('node:child_process');
 const { existsSync } = require('node:fs');
 const { delimiter, dirname, join } = require('node:path');
 
+const F_SETFD = 2;
 const project = dirname(__dirname);
 const windows = process.platform === 'win32';
 const system = `${windows ? 'win' : process.platform}-${process.arch}`;
@@ -48,15 +49,29 @@ if (program === undefined) {
   console.error('usage: node build/runtime.cjs PROGRAM [ARGS]');
   process.exit(2);
 }
-const child = spawn(node, [scriptOf(program), ...args], {
-  stdio: 'inherit',
-  env: {
-    ...process.env,
-    PATH: `${dirname(node)}${delimiter}${process.env.PATH ?? ''}`,
-    // Keeps compiled code, which halves the time of a start: a lab or a test starts Node hundreds of times.
-    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'compiled'),
-  },
-});
+const env = {
+  ...process.env,
+  PATH: `${dirname(node)}${delimiter}${process.env.PATH ?? ''}`,
+  // Keeps compiled code, which halves the time of a start: a lab or a test starts Node hundreds of times.
+  NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'compiled'),
+};
+
+/** Returns only if this process cannot be replaced. Node 20 has no process.execve, and marks its standard streams to be closed by it. */
+function replaceProcess() {
+  try {
+    const libc = require('koffi').load('libc.so.6');
+    for (const stream of [0, 1, 2]) libc.func('int fcntl(int fd, int command, int flags)')(stream, F_SETFD, 0);
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const execve = libc.func('int execve(const char *path, const char **argv, const char **env)');
+    execve(node, [node, scriptOf(program), ...args, null], [...variables, null]);
+  } catch {
+    // Another C library. A child process works too.
+  }
+}
+
+// A launcher that only waits would keep 45 MB for as long as `ringmaster watch` runs.
+if (process.platform === 'linux' && require.main?.exports.isLongRunning === true) replaceProcess();
+const child = spawn(node, [scriptOf(program), ...args], { stdio: 'inherit', env });
 exports.child = child;
 // The terminal sends Ctrl-C to both processes. Other signals reach this one only, and are passed on.
 process.on('SIGINT', () => undefined);

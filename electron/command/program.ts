@@ -2,9 +2,11 @@
 import { Command } from 'commander';
 import { addApplyCommand } from './apply.ts';
 import { addCheckCommand } from './check.ts';
+import { addDrillCommand } from './drill.ts';
 import { addMayStopCommand } from './may-stop.ts';
 import { progress } from './output.ts';
 import { addPlanCommand } from './plan.ts';
+import { addShutdownCommands } from './shutdown.ts';
 import { addWatchCommand } from './watch/watch.ts';
 
 /** Commander repeats an unknown option with its value, which may be a password. */
@@ -16,7 +18,7 @@ export function createProgram(): Command {
     .description('Check and change a cluster without a window. Without a command, ringmaster opens the app.')
     .exitOverride()
     .configureOutput({ outputError: (text) => progress(withoutValue(text).trimEnd()) });
-  for (const add of [addCheckCommand, addMayStopCommand, addPlanCommand, addApplyCommand, addWatchCommand])
-    add(program);
+  const changes = [addPlanCommand, addApplyCommand, addDrillCommand, addShutdownCommands];
+  for (const add of [addCheckCommand, addMayStopCommand, ...changes, addWatchCommand]) add(program);
   return program;
 }

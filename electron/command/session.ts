@@ -104,12 +104,13 @@ export class Session implements Client {
     });
   }
 
-  /** Throws unless all targets are in one cluster, which answers. */
-  requireCluster(): Subject & { readonly cluster: ClusterView } {
-    const subjects = this.listSubjects();
-    const lost = subjects.filter(({ cluster }) => cluster === null || cluster.reportedBy === null);
+  /** Throws unless all targets are in one cluster, which answers. With `skipsLost`, one target that answers is enough. */
+  requireCluster(skipsLost = false): Subject & { readonly cluster: ClusterView } {
+    const all = this.listSubjects();
+    const lost = all.filter(({ cluster }) => cluster === null || cluster.reportedBy === null);
+    const subjects = all.filter((subject) => !lost.includes(subject));
     const [first] = subjects;
-    if (lost.length > 0 || !first?.cluster)
+    if ((lost.length > 0 && !skipsLost) || !first?.cluster)
       throw new Error(`The cluster cannot be read. ${lost.flatMap(({ gaps }) => gaps).join(' ')}`);
     if (subjects.length > 1) throw new Error('The targets are in different clusters.');
     return { ...first, cluster: first.cluster };

@@ -133,6 +133,19 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       for (const text of await onNodes(`cat ${LOCAL_CONF}`)) assert.doesNotMatch(text, /ring1_addr/);
     });
 
+    test('shutdown powers all nodes off, and start waits until the cluster is back', async () => {
+      const listOn = (): string[] => cluster.nodes.flatMap(({ isOn, name }) => (isOn ? name : []));
+      assert.match((await expectExit(2, run('shutdown', first))).stderr, /Add --yes/);
+      await expectExit(0, run('shutdown', first, '--yes', '--kill-after', '60'));
+      assert.ok(await until(() => listOn().length === 0, 60_000, 200), listOn().join());
+      const starting = start('start', /cluster_name: (\S+)/.exec(conf)?.[1] ?? '');
+      const isWaiting = (): boolean => starting.output.stderr !== '' || starting.child.exitCode !== null;
+      assert.ok(await until(isWaiting, 150_000, 200), starting.output.stderr);
+      await Promise.all(cluster.nodes.map((host) => host.start()));
+      await expectExit(0, starting.ended);
+      for (const status of await onNodes('corosync-quorumtool -s')) assert.match(status, /^Nodes: +3$/m);
+    });
+
     test('watch tells of a stopped node, of its return and of a lost cluster, once each', async () => {
       const log = user.write('events', '');
       const flags = ['--alert-after', '3', '--recover-after', '5', '--exec', `echo "$RINGMASTER_EVENT" >> ${log}`];
@@ -149,7 +162,8 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       assert.match(checked.stdout, /^(WARNING|CRITICAL) - .*hp3.* \| nodes_online=2;/);
       await cluster.nodes[2].run(`systemctl start ${services}`);
       await waitForEvent('recovered');
-      const [pid] = readFileSync(`/proc/${running.child.pid}/task/${running.child.pid}/children`, 'utf8').split(' ');
+      const { pid } = running.child;
+      assert.equal(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), '');
       const megabytes = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
       await Promise.all(cluster.nodes.map((host) => host.cutPower()));
       await waitForEvent('lost');

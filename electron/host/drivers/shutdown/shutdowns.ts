@@ -159,8 +159,9 @@ export class Shutdowns {
   #hostOf({ host, hostId }: Node): RemoteHost | undefined {
     const all = this.#fleet.links();
     return (
-      all.find(({ id }) => id === hostId) ??
-      all.find(({ entry, simulated }) => !simulated && routeOf(entry) === routeOf(host))
+      all.find(({ entry, simulated }) => !simulated && routeOf(entry) === routeOf(host)) ??
+      // A command may have given the same ID to another host.
+      all.find(({ entry, id }) => id === hostId && entry.name === host.name)
     );
   }
 
