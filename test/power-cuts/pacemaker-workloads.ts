@@ -50,7 +50,7 @@ const constrain = (resources: Resources, more: string): Resources => ({
   constraints: resources.constraints + more,
 });
 
-function writeUnit(unit: string): string {
+export function writeUnit(unit: string): string {
   const log = (action: string): string => `/bin/sh -c 'echo "$$(date +%%s%%3N) ${action} ${unit} %H" >> ${RUN_LOG}'`;
   const text = `[Service]
 ExecStart=/bin/sleep infinity

@@ -36,6 +36,8 @@ const workload = z.object({
   isHa: z.boolean(),
   /** The names by which the log of its HA manager calls it. */
   logNames: names,
+  /** The systemd service that Pacemaker runs for it, without the suffix. */
+  unit: z.optional(z.string()),
 });
 
 /** What one node drops: the packets from these addresses to these ports, and its connection to the QDevice. */

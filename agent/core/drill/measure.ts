@@ -107,6 +107,17 @@ function findFailure({ plan, request }: Subject, first: Event, steps: ReturnType
   return { atMs, afterStartS: (atMs - first.atMs) / 1000, line };
 }
 
+/** Pacemaker asks systemd for the result of a start only two seconds later, so the line of systemd is more exact. */
+function findUnitStart({ plan }: Subject, name: string, reported: Event, events: readonly Event[]): Event | undefined {
+  const { unit } = plan.before.workloads.find((workload) => workload.name === name) ?? {};
+  return events.findLast(({ atMs, line: { node, program, text } }) => {
+    // Older versions of systemd print only the description, which Pacemaker sets.
+    const started = /^(?:Started|Finished) (?:Cluster Controlled )?(\S+?)(?:\.service)?(?:\.$| |$)/.exec(text)?.[1];
+    const isOwn = program === 'systemd' && node === reported.line.node && unit !== undefined && started === unit;
+    return isOwn && atMs <= reported.atMs;
+  });
+}
+
 /** `lines`: oldest first, on one clock. Null if they lack the beginning of the drill. */
 export function measureDrill(drill: Subject, lines: readonly EvidenceLine[]): Measurement | null {
   const events = listEvents(drill.id, lines);
@@ -114,13 +125,13 @@ export function measureDrill(drill: Subject, lines: readonly EvidenceLine[]): Me
   if (first === undefined) return null;
   const steps = findSteps(drill, events);
   const failure = findFailure(drill, first, steps);
-  const recoveries = drill.plan.forecast.interrupted.map(({ isPromotion, name }) => ({
-    name,
-    event: events.find((event) => {
+  const recoveries = drill.plan.forecast.interrupted.map(({ isPromotion, name }) => {
+    const reported = events.find((event) => {
       const started = readStart(drill, STARTED, event);
       return started?.name === name && started.isPromotion === isPromotion;
-    }),
-  }));
+    });
+    return { name, event: reported && (findUnitStart(drill, name, reported, events) ?? reported) };
+  });
   // HA may move workloads back as soon as the node has returned, which is no part of the drill.
   const endMs = steps.back?.atMs ?? Infinity;
   const found = events.flatMap((event) => {

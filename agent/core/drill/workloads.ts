@@ -9,7 +9,10 @@ import { victimOf, type Drill, type DrillWorkload } from './drill.ts';
 export function listRunningWorkloads(facts: Facts): DrillWorkload[] {
   const resources = (findPacemaker(facts)?.workloads ?? [])
     .filter((resource) => isService(resource) && resource.nodes.length > 0)
-    .map(({ id, instances, nodes, promotedOn }) => ({ name: id, nodes, promotedOn, isHa: true, logNames: instances }));
+    .map(({ agent = '', id, instances, nodes, promotedOn }) => {
+      const unit = /^(?:systemd|service):(.+?)(?:\.service)?$/.exec(agent)?.[1];
+      return { name: id, nodes, promotedOn, isHa: true, logNames: instances, ...(unit !== undefined && { unit }) };
+    });
   const ofHa = (describeProxmoxHa(facts)?.services ?? []).flatMap(({ isIgnored, sid, wanted }) =>
     wanted === 'started' && !isIgnored ? sid : [],
   );

@@ -4,12 +4,12 @@ import { PRIVATE_NETWORKS } from '../lab/rack.ts';
 import { setEnabled } from '../matrix-hosts.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
 import { toPcsTarget } from '../pcs-target.ts';
-import { addQDevice, describeDrills } from './drill-suite.ts';
+import { addQDevice, CASES_WITH_DEVICE, describeDrills } from './drill-suite.ts';
 
 /** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
 const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}\nrm /var/lib/pcsd/known-hosts`;
 
-describeDrills('pcs', async () => {
+describeDrills('pcs', CASES_WITH_DEVICE, async () => {
   const cluster = await PcsCluster.up();
   const { lab, nodes, power, qnetd } = cluster;
   try {

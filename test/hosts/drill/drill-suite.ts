@@ -10,6 +10,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { appOn, appWith } from '../app-on-host.ts';
+import { createUser } from '../command/clusters.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 import type { PowerSwitch } from '../power-switch.ts';
@@ -23,7 +24,12 @@ interface DrillRig {
   readonly workload: string;
   /** The name of a workload in the run log. */
   logId(name: string): string;
-  readonly power: PowerSwitch;
+  /** Missing where watchdogs fence. */
+  readonly power?: PowerSwitch;
+  /** Starts a guest without HA on this node, and resolves to its name. */
+  addPlainGuest?(node: Host): Promise<string>;
+  /** Shortens the wait for the fencing of a node that is off. */
+  hurry?(node: Host): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -39,13 +45,13 @@ systemctl list-units --all --no-legend 'ringmaster-drill*'
 find /etc /run /var/lib /tmp /root -xdev -path /etc/pve -prune -o -name '*drill*' -print
 timeout 10 cibadmin --query --scope constraints 2> /dev/null | grep drill
 exit 0`;
-const LAST_LINES = `journalctl -q -o short-precise --since=-5min | grep -E 'corosync|pacemaker-|ringmaster' | tail -n 120`;
+const LAST_LINES = `journalctl -q -o short-precise --since=-5min | grep -E 'corosync|pacemaker-|pve-ha|ringmaster' | tail -n 120`;
 const LINKS_DOWN = 'corosync-cfgtool -s | grep -c disconnected; exit 0';
 const START_SERVICE = `echo 'use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 8080, Listen => 9); 1 while $s->accept' > /run/listen.pl
 systemd-run --quiet perl /run/listen.pl`;
 const HAS_VOTE = 'corosync-quorumtool -s | grep -qE "^ +0 +[1-9] +Qdevice"';
 
-export function describeDrills(name: string, open: () => Promise<DrillRig>): void {
+export function describeDrills(name: string, cases: readonly string[], open: () => Promise<DrillRig>): void {
   describe(`failure drills on ${name}`, { skip: whyNoHosts() }, () => {
     let settings: string;
     let rig: DrillRig;
@@ -103,7 +109,7 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
         if (drill === undefined || drill.waitsFor === seen) return false;
         log((seen = drill.waitsFor) ?? '');
         await onStep?.(drill);
-        const isFaultMade = drill.waitsFor !== 'Starting the drill.';
+        const isFaultMade = drill.waitsFor !== 'Starting the drill.' && !seen?.endsWith('to leave the node.');
         if (isFaultMade && (killsApp || process.env['DRILLS_KILL']) && !killedAt.has(seen)) await reopen();
         killedAt.add(seen);
         return false;
@@ -187,12 +193,42 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
           assert.ok(await until(async () => !(await hasLinkDown()), 15_000, 300));
         },
       ],
+      command: [
+        'the command needs its flags, and Ctrl+C ends its block',
+        async () => {
+          const user = createUser(rig.lab, rig.nodes);
+          const args = ['drill', rig.nodes[0]?.address ?? '', '--timeout', '150'];
+          try {
+            const unconfirmed = await user.run(...args, '--isolate', (await findVictim()).name, '--yes');
+            assert.match(unconfirmed.stderr, /Nothing was changed\..*--confirm/, unconfirmed.all);
+            assert.equal(unconfirmed.code, 2);
+            const running = user.start(...args, '--link', '1', '--yes', '--json');
+            const hasBlock = async (): Promise<boolean> => running.child.exitCode !== null || hasLinkDown();
+            assert.ok(await until(hasBlock, 150_000, 500));
+            running.child.kill('SIGINT');
+            const { all, code, stdout } = await running.ended;
+            assert.deepEqual([code, (JSON.parse(stdout) as { outcome: string }).outcome], [1, 'stopped'], all);
+          } finally {
+            user.remove();
+          }
+          await assertClean();
+          assert.ok(await until(async () => !(await hasLinkDown()), 15_000, 300));
+        },
+      ],
       isolate: [
         'an isolated node is fenced, although the app is killed after each step',
         async () => {
           const victim = await findVictim();
           const fault = { kind: 'isolate', node: victim.name } as const;
-          await start(fault);
+          const guest = await rig.addPlainGuest?.(victim);
+          if (guest !== undefined) {
+            const { refusals } = await app.api.planDrill(view().id, { fault, guests: null, watch: null });
+            assert.ok(
+              refusals.some((refusal) => refusal.startsWith(`HA does not manage ${guest}`)),
+              refusals.join(),
+            );
+          }
+          await start(fault, { guests: 'migrate' });
           const [other = assert.fail()] = rig.nodes.filter((host) => host !== victim);
           const readLeftMs = `nft list table inet ringmaster_drill | sed -n 's/.* expires \\([0-9a-z]*\\).*/\\1/p' | head -n 1; date +%s%3N`;
           let failedMs = NaN;
@@ -204,6 +240,8 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
               failedMs = Number(now) + part('m') * 60_000 + part('s') * 1000 + part('ms') - plan.blockS * 1000;
           });
           assert.equal(drill.outcome?.kind, 'passed');
+          if (guest !== undefined)
+            assert.ok((await rig.lab.readRuns()).every((run) => run.id !== rig.logId(guest) || !run.wasKilled));
           assert.equal(view().drill?.failover?.hasPassed, true);
           await moveBack(drill);
           assert.equal((await findRun(rig.workload))?.node, victim.name);
@@ -226,24 +264,30 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
         'the app measures a power cut, and the outage of a service',
         async () => {
           const victim = await findVictim();
+          const guest = await rig.addPlainGuest?.(victim);
           await victim.runOnConsole(START_SERVICE);
-          await start({ kind: 'power', node: victim.name }, { watch: { address: victim.address, port: 8080 } });
+          await start(
+            { kind: 'power', node: victim.name },
+            { guests: 'shut-down', watch: { address: victim.address, port: 8080 } },
+          );
           const times = { offMs: NaN, onMs: NaN };
           const drill = await finish(false, async ({ waitsFor }) => {
             if (waitsFor?.startsWith('Cut the power') === true && victim.isOn) {
-              rig.power.withoutSupply.add(victim);
+              rig.power?.withoutSupply.add(victim);
               victim.isPowerCutSilent = true;
               const beforeMs = Date.now();
               await victim.cutPower();
               times.offMs = (beforeMs + Date.now()) / 2;
             } else if (waitsFor?.startsWith(`Power ${victim.name} on`) === true && !victim.isOn) {
-              rig.power.withoutSupply.clear();
+              rig.power?.withoutSupply.clear();
               times.onMs = Date.now();
               await victim.start();
               await victim.runOnConsole(START_SERVICE);
-            }
+            } else if (waitsFor === 'Waiting for the node to be fenced.') await rig.hurry?.(victim);
           });
           assert.equal(drill.outcome?.kind, 'passed');
+          if (guest !== undefined)
+            assert.equal((await rig.lab.readRuns()).find(({ id }) => id === rig.logId(guest))?.wasKilled, false);
           await assertClean();
           const outage = drill.outages.find(({ toMs }) => (toMs ?? Infinity) > times.onMs);
           assert.ok(
@@ -256,7 +300,7 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
       'broken-fence': [
         'a fence device that only passes its monitor fails the drill, and the workloads return',
         async () => {
-          const { power } = rig;
+          const power = rig.power ?? assert.fail();
           const victim = await findVictim();
           power.isEnabled = false;
           await start({ kind: 'isolate', node: victim.name });
@@ -293,7 +337,7 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
       rmSync(settings, { recursive: true, force: true, maxRetries: 3 });
     });
 
-    for (const id of process.env['DRILLS']?.split(',') ?? Object.keys(CASES)) {
+    for (const id of process.env['DRILLS']?.split(',') ?? cases) {
       const [title, run] = CASES[id] ?? assert.fail(`there is no drill ${id}`);
       test(title, () =>
         run().catch(async (error: unknown) => {
@@ -305,3 +349,6 @@ export function describeDrills(name: string, open: () => Promise<DrillRig>): voi
     }
   });
 }
+
+export const CASES_WITH_WATCHDOG = ['isolate', 'power', 'stop', 'command', 'link', 'qdevice'];
+export const CASES_WITH_DEVICE = [...CASES_WITH_WATCHDOG, 'broken-fence'];

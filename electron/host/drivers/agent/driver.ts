@@ -114,6 +114,7 @@ export const agentDriver: ClusterDriver = {
   engine: { planMove, moveEngine, restartEngine },
   agentUpgrade: { upgradeAgents },
   shutdown: { kind: 'agent' },
+  drill: true,
   rolling: { ledBy: 'nodes' },
 
   firewall: { program: 'agent', firewall: firewallOf, applyFirewall, confirmFirewall, rollBackFirewall, reaches },

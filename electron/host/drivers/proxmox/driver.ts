@@ -80,6 +80,7 @@ export const proxmoxDriver: ClusterDriver = {
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, proxmoxWorkloads(fleet, clusterId)),
   },
   shutdown: { kind: 'proxmox', planDisarm: ({ fleet }, clusterId) => planDisarmForShutdown(fleet, clusterId) },
+  drill: true,
   firewall: {
     program: 'pve-firewall',
     firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),
