@@ -61,17 +61,17 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
   const blocked = disabledBecause(whyNotReconfigure(cluster));
   const other = otherEngine(cluster.engine);
   const hasQDevice = cluster.quorum.witness !== undefined;
-  const test: MenuEntry = {
+  const test = procedureEntries(cluster, 'networkTest', {
     kind: 'item',
     text: 'Test the network',
     icon: Cable,
     run: () => goTo({ screen: 'network', rest: '', cluster: clusterId }),
-  };
+  });
   const { changeEngine, changeLive } = cluster.capabilities;
   const when = (isPossible: boolean, ...entries: MenuEntry[]): MenuEntry[] => (isPossible ? entries : []);
   return [
     { kind: 'label', text: cluster.name },
-    test,
+    ...test,
     ...(cluster.engine === 'corosync' && cluster.members.length > 1
       ? procedureEntries(cluster, 'drill', {
           kind: 'item',

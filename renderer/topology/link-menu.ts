@@ -39,20 +39,23 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
     },
   ];
   if (!cluster.capabilities.isLive) return offline;
+  const history: MenuEntry = {
+    kind: 'item',
+    text: `Show link ${link} history`,
+    icon: ChartLine,
+    run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id, query: { link: String(link) } }),
+  };
+  const test = procedureEntries(cluster, 'networkTest', {
+    kind: 'item',
+    text: 'Test the network',
+    icon: Cable,
+    run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
+  });
   return [
     ...offline,
-    {
-      kind: 'item',
-      text: `Show link ${link} history`,
-      icon: ChartLine,
-      run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id, query: { link: String(link) } }),
-    },
-    {
-      kind: 'item',
-      text: 'Test the network',
-      icon: Cable,
-      run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
-    },
+    // A demo that cannot test its network has no history either.
+    ...(test.length > 0 || cluster.simulated !== true ? [history] : []),
+    ...test,
     ...procedureEntries(cluster, 'addressChange', {
       kind: 'item',
       text: `Change subnet of link ${link}…`,
