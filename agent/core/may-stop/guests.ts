@@ -65,7 +65,8 @@ function killedResources(pacemaker: StopFacts['pacemaker'], node: string): StopF
   const effects = typeof pacemaker === 'string' ? [] : (pacemaker ?? []);
   const listIds = (wanted: Effect['unmanaged']): string[] =>
     effects.flatMap(({ name, unmanaged }) => (unmanaged === wanted ? name : []));
-  const [ids, blocked] = [listIds('killed'), listIds('blocked')];
+  const ids = listIds('killed');
+  const blocked = listIds('blocked');
   if (blocked.length > 0) return [reportBlockedStops(blocked, [...ids, ...listIds('stopped')], node)];
   return ids.length === 0 ? [] : [reportKilledResources(ids, node)];
 }

@@ -14,6 +14,7 @@ import { cleanUp, clusterStep, setProperty } from './pacemaker-fixes.ts';
 import { coverNodes, confirmFencing, SHOW_HISTORY } from './pacemaker-fence-fixes.ts';
 import {
   citeFailure,
+  distinct,
   idsOf,
   listFailures,
   listSome,
@@ -219,8 +220,8 @@ function findFailedLoginGaps(cluster: PacemakerCluster): Finding[] {
   if (first === undefined) return [];
   const nodes = gaps.map(({ name }) => cluster.nameOf(name));
   const isCertain = gaps.every((gap) => gap.isCertain);
-  const distinct = (names: readonly string[]): string[] => [...new Set(names)].toSorted();
-  const [devices, from] = [distinct(gaps.flatMap((gap) => gap.devices)), distinct(gaps.flatMap((gap) => gap.from))];
+  const devices = distinct(gaps.flatMap((gap) => gap.devices)).toSorted();
+  const from = distinct(gaps.flatMap((gap) => gap.from)).toSorted();
   const summary = `Pacemaker ${isCertain ? 'cannot' : 'may be unable to'} fence ${listSome(nodes)}`;
   return [
     reportFault(pacemakerFault('fence-login-failed'), {

@@ -18,7 +18,8 @@ const PAUSE_MS = 20_000;
 
 /** The devices that this node tests. Without `isComplete`, only those whose monitor proves nothing about its own node. */
 export function listDevicesToTest(observation: Observation, isComplete: boolean): string[] {
-  const [status, cib] = [valueOf(observation.pacemaker), valueOf(observation.cib)];
+  const status = valueOf(observation.pacemaker);
+  const cib = valueOf(observation.cib);
   const self = status?.nodes.find(({ nodeId }) => nodeId === valueOf(observation.engine)?.localNode)?.name;
   // A real fencing must not wait for a test.
   if (!status || self === undefined || status.nodes.some(({ state }) => state === 'unclean')) return [];
