@@ -127,7 +127,9 @@ export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {
       : [
           facts.hasFiles
             ? '/etc/pve would be read-only, so no guest could start or migrate.'
-            : 'Services that require quorum would stop.',
+            : facts.ignoresQuorum
+              ? 'Pacemaker ignores the loss of quorum.'
+              : 'Services that require quorum would stop.',
         ]),
   ];
   return { votes, quorate, ...(lacksStores && { lacksStores }), cutOff, stops };

@@ -73,7 +73,9 @@ export function readOnlyWords(cluster: ClusterView): string | null {
     return `Files in /etc/pve are read-only. ${explainStoreFaults(cluster.facts.writeFault.faults)}`;
   const lacking = `the cluster has no quorum${quorum.quorum === 0 ? '' : ` (${votesWords(cluster)})`}`;
   if (!cluster.facts.hasFiles) {
-    return `Services that require quorum are paused: ${lacking}.`;
+    return cluster.facts.ignoresQuorum
+      ? `Pacemaker keeps running its resources, although ${lacking}.`
+      : `Services that require quorum are paused: ${lacking}.`;
   }
 
   return quorum.quorate

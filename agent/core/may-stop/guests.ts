@@ -26,7 +26,7 @@ const counted = (guests: readonly StopGuest[]): string =>
 /** `name`: of the node. `hasQuorum`: the other nodes go on, and can take over its guests. */
 export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean): StopFinding[] {
   const { guests, kind, pacemaker, rooms } = facts;
-  const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
+  const services = pacemaker === null || !(hasQuorum || facts.ignoresQuorum) ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
   const killed = [...killedGuests(facts, name), ...(kind === 'off' ? killedResources(pacemaker, name) : [])];
   if (guests === null)

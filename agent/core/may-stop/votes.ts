@@ -81,7 +81,9 @@ export function stoppingVotes(facts: StopFacts): StopFinding[] {
   if (!after.quorate) {
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
-      : 'services that need quorum would stop';
+      : facts.ignoresQuorum
+        ? 'Pacemaker ignores that, but other services that need quorum would stop'
+        : 'services that need quorum would stop';
     const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingQDevice(facts, working)}${describeResets(facts, after)}`;
     return [prevents('quorum', 'the other nodes would lose quorum', sentence)];
   }

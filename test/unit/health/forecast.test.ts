@@ -90,6 +90,16 @@ test('an unmanaged resource blocks the stop of one that it is ordered after', ()
   assert.doesNotMatch(answer.findings.map(({ message }) => message).join(), /moves/);
 });
 
+test('with no-quorum-policy=ignore, nothing is said to pause without quorum', () => {
+  const resources = [POWER, WEB];
+  const policy = '<nvpair id="policy" name="no-quorum-policy" value="ignore"/></cluster_property_set>';
+  const cib = formatCib(resources).replace('</cluster_property_set>', policy);
+  const cluster = withoutDb3(assessAnswers({ monitor: formatMonitor(resources), cib }).facts.cluster);
+  const details = { pacemaker: [{ name: 'web', fate: 'moves', to: ['db2'] }], free: {}, ownStorages: {} } as const;
+  const { findings } = mayStop(stopFacts({ cluster, guests: [], details }, 1, 'off'));
+  assert.match(findings.map(({ message }) => message).join(' '), /Pacemaker ignores that.*Pacemaker moves web to db2/);
+});
+
 test('nothing moves while the fence device is broken', () => {
   const broken = assess({ power: { ...POWER, node: null, failedStarts: ['db1', 'db2', 'db3'] } });
   assert.match(

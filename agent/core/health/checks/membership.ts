@@ -66,7 +66,8 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
     };
   }
   if (why !== null) {
-    const halt = hasFiles ? 'Read-only' : 'Services that need quorum are paused';
+    const paused = cluster.ignoresQuorum ? 'Pacemaker runs without quorum' : 'Services that need quorum are paused';
+    const halt = hasFiles ? 'Read-only' : paused;
     const headline = `${halt}${why}.`;
     // A finding already says that the engine is down or counts no votes, so the outlook omits that reason.
     const isExplained =
@@ -138,7 +139,10 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
 
 /** Returns the end of a sentence that begins with "One failure". */
 function describeLostQuorum(cluster: ReportedFacts): string {
-  const halt = cluster.hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
+  const pauses = cluster.ignoresQuorum
+    ? 'ends the quorum, which Pacemaker ignores'
+    : 'pauses services that need quorum';
+  const halt = cluster.hasFiles ? 'makes the cluster read-only' : pauses;
   const outcomes = listCriticalNodes(cluster).map(({ after }) => after);
   const isReset = ({ nodeIds, resets }: (typeof outcomes)[number]): boolean =>
     nodeIds.length > 0 && nodeIds.every((nodeId) => resets.includes(nodeId));

@@ -194,7 +194,7 @@ export const probePacemaker: Probe = (facts) => {
       ...findUnlistedFailures(cluster),
     ];
   const { dc, isPaused, isQuorate, resources } = cluster.status;
-  if (dc === null || !isQuorate) {
+  if (dc === null || (!isQuorate && !facts.cluster.ignoresQuorum)) {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
     const text = 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".';
     const message = `${summary}, so it does not start or recover resources.`;

@@ -195,6 +195,9 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
     deciding: decidingOn(engine, hasAgent(primary.observation)),
     hasFiles: reporters.some(({ observation }) => hasAgent(observation) || isProxmox(observation)),
     ...(reporters.some(({ observation }) => isProxmox(observation)) && { hasMaintenanceMode: true }),
+    ...(valueOf(primary.observation.cib)?.options?.fencing?.properties['no-quorum-policy'] === 'ignore' && {
+      ignoresQuorum: true,
+    }),
     apart: pairsApart(detours, members, linksDown),
     links: [...new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link)))],
     linksDown,

@@ -72,6 +72,8 @@ export interface ClusterFacts {
   readonly hasFiles: boolean;
   /** A drained node is in "maintenance mode", as Proxmox VE calls it, and not in "standby". */
   readonly hasMaintenanceMode?: true;
+  /** Pacemaker has no-quorum-policy=ignore, so it keeps running and recovering resources without quorum. */
+  readonly ignoresQuorum?: true;
   /** Pairs of members that reach each other only through a third one. */
   readonly apart: readonly (readonly [number, number])[];
   /** The numbers of all links. */

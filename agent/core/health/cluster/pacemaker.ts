@@ -58,7 +58,7 @@ const changedAtMs = ({ cib, pacemaker }: Observation): number =>
 export function findPacemaker(facts: Facts): PacemakerCluster | null {
   const { nodes, partitions, shownBefore } = facts;
   const [main] = partitions;
-  const newest = main?.quorate === true ? findPacemakerStatus(main) : null;
+  const newest = main !== undefined && (main.quorate || facts.cluster.ignoresQuorum) ? findPacemakerStatus(main) : null;
   if (main === undefined || newest === null) return null;
   const status = newest.value;
   const observations = main.reporters

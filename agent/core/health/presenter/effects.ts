@@ -42,6 +42,7 @@ function describeDataRisk({ fault }: Finding, cluster: ShownCluster): string {
 function describeHalt(cluster: ShownCluster): string {
   const where = cluster.facts.isPartial ? ' on a node without quorum' : '';
   if (cluster.facts.hasFiles) return `No guest can be started, migrated or changed${where}.`;
+  if (cluster.facts.ignoresQuorum) return 'Pacemaker ignores the loss of quorum, and keeps running its resources.';
   const stopped = cluster.topology?.stopped ?? [];
   if (stopped.length > 0) return `${listNames(stopped)} ${isOrAre(stopped)} not running.`;
   const running = listRunning([], cluster);
