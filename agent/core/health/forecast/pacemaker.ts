@@ -58,10 +58,16 @@ function compare(workload: Workload, after: Outcome): ResourcePrediction | null 
   return after.startedOn.length > 0 ? { ...own, fate: 'restarts', to: after.startedOn } : null;
 }
 
-function explainStop({ lacksPromotion, reason }: Diagnosis): Pick<Effect, 'reason'> {
+function explainStop({ lacksPromotion, reason, root }: Diagnosis, workload: Workload): Pick<Effect, 'reason'> {
   const clause =
     reason.kind === 'placement' && reason.isComplete ? describeObstacles(reason.obstacles, lacksPromotion) : '';
-  if (reason.kind === 'unmanaged') return { reason: 'Pacemaker does not manage it.' };
+  if (reason.kind === 'unmanaged')
+    return {
+      reason:
+        root.id === workload.id
+          ? 'Pacemaker does not manage it.'
+          : `It depends on ${root.id}, which Pacemaker does not manage.`,
+    };
   return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
 }
 
@@ -223,7 +229,7 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
       return { ...prediction, reason: fencing.reason, blocker: { kind: 'fencing', lack: fencing } };
     const diagnosis = (diagnose ??= diagnoseIn(scene))(workload);
     const blocker = { kind: 'scheduler', diagnosis, said: placeOf(diagnosis.root).reasons } as const;
-    return { ...prediction, ...explainStop(diagnosis), blocker };
+    return { ...prediction, ...explainStop(diagnosis, workload), blocker };
   }
 
   // An instance that has failed may still be running, and then stops with its node.

@@ -172,7 +172,9 @@ export function describeLoss(names: readonly string[], cluster: ShownCluster): s
   // A cluster with /etc/pve may have guests that HA does not report.
   const knowsAll = unknown.length === 0 && (guests.length > 0 || !facts.hasFiles);
   const isEmpty = health.survives > 0 && guests.length > 0 && !guests.some(({ node }) => names.includes(node));
-  const allRun = knowsAll && !isEmpty && health.checks.some(({ answer, id }) => id === 'workloads' && answer === 'yes');
+  const { answer, results = [] } = health.checks.find(({ id }) => id === 'workloads') ?? {};
+  // A workload that counts as switched off may have been unmanaged, and have stopped with its node.
+  const allRun = knowsAll && !isEmpty && answer === 'yes' && results.every((result) => result.answer !== 'off');
   return [
     ...(isHalted ? [describeHalt(cluster)] : []),
     ...(allRun && !isHalted ? ['No workload is down.'] : []),
