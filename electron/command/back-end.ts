@@ -17,6 +17,8 @@ export interface Client {
 }
 
 export interface BackEnd extends Client {
+  /** It has the host keys that the clusters have named, and is deleted at the end. */
+  readonly clusterKeysFile: string;
   close(): void;
 }
 
@@ -47,15 +49,17 @@ export function startBackEnd({ directory, saved }: Settings, purpose: Visit['pur
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-command-'));
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once('exit', removeFolder);
+  const clusterKeysFile = join(folder, 'known_hosts');
   const app = new HostApp({
     ...settingsIn(directory),
     lab: null,
     // No command installs an agent.
     bundleDirectory: folder,
     shell: 'browser',
-    visit: { saved, purpose, clusterKeysFile: join(folder, 'known_hosts') },
+    visit: { saved, purpose, clusterKeysFile },
   });
   return {
+    clusterKeysFile,
     api: app.guardedApi(),
     snapshot: () => app.snapshot(),
     close() {

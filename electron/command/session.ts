@@ -49,6 +49,10 @@ export class Session implements Client {
     this.api = this.#backEnd.api;
   }
 
+  get files(): { readonly settings: string; readonly clusterKeys: string } {
+    return { settings: this.#settings.directory, clusterKeys: this.#backEnd.clusterKeysFile };
+  }
+
   snapshot(): Snapshot {
     return this.#backEnd.snapshot();
   }

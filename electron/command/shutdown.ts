@@ -8,6 +8,7 @@ import { whyNotRead } from './logins.ts';
 import { secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
 import { EXIT, print, printJson, progress } from './output.ts';
 import { Session } from './session.ts';
+import { deleteKeys, loadKeys, saveKeys } from './shutdown-keys.ts';
 import { withLogin } from './targets.ts';
 
 interface Options extends LoginOptions {
@@ -107,6 +108,7 @@ async function shutDown(session: Session, { json, killAfter, yes }: Options): Pr
   const { error } = await followOperation(session, operation, new AbortController().signal, progress);
   const view = session.snapshot().shutdowns?.find(({ clusterId }) => clusterId === cluster.id);
   if (error !== null || view === undefined) throw new Error(error ?? 'The shutdown is no longer known.');
+  saveKeys(session.files, view.id);
   return follow(session, view.id, ({ phase }) => phase === 'off');
 }
 
@@ -115,6 +117,7 @@ async function startCluster(session: Session, name: string, options: Options): P
   if (view === undefined) return refused(`These settings have no shutdown of ${name}. Power its nodes on by hand.`);
   if (other !== undefined) return refused(`Several clusters are named ${name}. Use the app.`);
   if (view.phase !== 'off') return refused(`${view.title} No shutdown of it is open in these settings.`);
+  loadKeys(session.files, view.id);
   for (const { host } of view.nodes) await session.api.addHost(withLogin(host, options));
   await session.connect();
   const { phase } = (await session.api.shutdowns()).find(({ id }) => id === view.id) ?? view;
@@ -146,6 +149,7 @@ async function follow(
     if (phase === 'started' || phase === 'undone')
       end = { outcome: phase === 'started' && needsAttention ? 'incomplete' : phase, message };
     else if (await isEnough(view)) end = { outcome: 'off', message };
+    if (end !== undefined && end.outcome !== 'off') deleteKeys(session.files, id);
     if (end !== undefined) return true;
     const lines = [
       message,
