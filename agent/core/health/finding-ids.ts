@@ -204,6 +204,7 @@ export const FAULT_IDS = [
   'trial-losses',
   'two-quorums',
   'unit-enabled-at-boot',
+  'unit-running-outside',
   'unreachable',
   'unreadable-file',
   'unseen',

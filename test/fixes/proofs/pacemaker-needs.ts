@@ -50,6 +50,20 @@ const ENABLED_AT_BOOT: PcsProof = {
   },
 };
 
+const STARTED_BY_HAND: PcsProof = {
+  faults: ['unit-running-outside'],
+  async provoke(rig) {
+    await runOnAll(rig, writeUnit('/etc/systemd/system/ledger.service'));
+    await create(rig, unit('ledger'), location('ledger', 'hp2', 100));
+    await waitUntil(rig, runsOn('ledger', 'hp2'));
+    await run(rig, 'crm_resource --wait; systemctl start ledger');
+    // The finding needs two readings.
+    for (const _ of [1, 2]) await rig.app.api.checkUp(rig.app.snapshot().clusters[0]?.id ?? '');
+  },
+  verify: (rig) => check(rig, `! systemctl is-active ledger && ${runsOn('ledger', 'hp2')}`),
+  restore: (rig) => removeUnit(rig, 'ledger'),
+};
+
 const MONITOR = (id: string): string =>
   `<operations><op id="${id}-monitor" name="monitor" interval="2s"/></operations>`;
 
@@ -141,6 +155,7 @@ const NO_NETWORK: PcsProof = {
 
 export const PROOFS: readonly (readonly PcsProof[])[] = [
   [ENABLED_AT_BOOT, unmonitored('idp', 'resource-unmanaged'), unmonitored('sso', 'monitor-disabled'), DEPENDENCY_OFF],
+  [STARTED_BY_HAND],
   [MASKED],
   [NO_NETWORK],
 ];

@@ -1,4 +1,4 @@
-/** Finds the services that Pacemaker manages, and that the init system starts at boot too. Pure. */
+/** Finds the services that Pacemaker manages, and that the init system starts or runs too. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
@@ -7,7 +7,7 @@ import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep } from '../finding.ts';
 import type { InstalledAgent } from '../observation/node-needs.ts';
-import { valueOf } from '../observation/observation.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 import { distinct, idsOf, listSome } from './pacemaker-words.ts';
 
 /** systemctl passes the name of an init script on to update-rc.d or chkconfig. */
@@ -21,6 +21,48 @@ function listSteps(node: string, units: readonly InstalledAgent[]): FixStep[] {
     { node, title: `Do not start ${listSome(names)} at boot`, command: `systemctl disable ${quoteAll(names)}` },
     ...links.map((path) => ({ node, title: `Link ${path} again`, command: `systemctl link ${quote(path)}` })),
   ];
+}
+
+/** The agents of the units that systemd runs on a node, although the node's own status of Pacemaker has none of them there. */
+function listStrayAgents({ pacemaker, resourceSupport: support }: Observation, node: string): string[] {
+  if (pacemaker.state !== 'known' || support?.state !== 'known') return [];
+  // Each of the two must have been read again since the other has changed. Otherwise the service may just have moved.
+  if (pacemaker.atMs <= support.sinceMs || support.atMs <= pacemaker.sinceMs) return [];
+  const isKnownHere = (agent: string): boolean =>
+    pacemaker.value.resources.some(
+      (own) => own.agent === agent && (own.state !== 'running' || own.nodes.includes(node)),
+    );
+  return Object.entries(support.value.agents).flatMap(([agent, { isActive }]) =>
+    isActive && !isKnownHere(agent) ? agent : [],
+  );
+}
+
+/** Pacemaker monitors a resource only where it has started it. */
+export function findStrayUnits({ nameOf, observationOf, status, workloads }: PacemakerCluster): Finding[] {
+  return status.nodes.flatMap(({ name, state }) => {
+    const observation = observationOf(name);
+    const agents = observation === null || !/^(online|standby)$/.test(state) ? [] : listStrayAgents(observation, name);
+    return workloads.flatMap(({ agent = '', bundle, id, isClone, isManaged, nodes, state: own }) => {
+      const isElsewhere = own === 'running' && nodes.length > 0 && !nodes.includes(name);
+      const unit = valueOf(observation?.resourceSupport)?.agents[agent];
+      if (!agents.includes(agent) || !isElsewhere || isClone || bundle || !isManaged || unit === undefined) return [];
+      const node = nameOf(name);
+      const homes = nodes.map(nameOf);
+      return reportFault(pacemakerFault('unit-running-outside'), {
+        message: `${unit.name} is running on ${node}, although Pacemaker runs ${id} on ${listed(homes)}.`,
+        summary: `${id} is running twice`,
+        nodes: [node],
+        subjects: [id],
+        workloads: [{ id, fate: 'twice', nodes: [...homes, node] }],
+        evidence: [{ node, text: `"systemctl is-active ${unit.name}" prints active.` }],
+        remedy: {
+          text: `Stop the copy on ${node}, which Pacemaker has not started.`,
+          steps: [{ node, title: `Stop ${unit.name}`, command: `systemctl stop ${quote(unit.name)}` }],
+          confirmation: `Nothing depends on the copy of ${unit.name} on ${node}.`,
+        },
+      });
+    });
+  });
 }
 
 export function findEnabledUnits({ nameOf, observationOf, status, workloads }: PacemakerCluster): Finding[] {

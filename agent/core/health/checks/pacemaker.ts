@@ -24,7 +24,7 @@ import { checkFencing } from './pacemaker-fencing.ts';
 import { mayActOn, setProperty, resumeNode, manageResources } from './pacemaker-fixes.ts';
 import { checkRecovery } from './pacemaker-recovery.ts';
 import { checkRunning, describeScene, isServing } from './pacemaker-running.ts';
-import { findEnabledUnits } from './pacemaker-units.ts';
+import { findEnabledUnits, findStrayUnits } from './pacemaker-units.ts';
 import { idsOf, listSome, listUnprotected, SHOW_STATUS, toOutage } from './pacemaker-words.ts';
 
 function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[] {
@@ -220,6 +220,7 @@ export const probePacemaker: Probe = (facts) => {
     ...findExcludedNodes(cluster),
     ...findOrderLoops(cluster),
     ...findEnabledUnits(cluster),
+    ...findStrayUnits(cluster),
     ...findDisabledMonitors(cluster),
     ...(isPaused || facts.cluster.lacksVotes ? [] : checkRecovery(cluster, facts.cluster)),
   ];

@@ -199,6 +199,16 @@ const ENTRIES = {
       'A service that Pacemaker manages is also enabled at boot. A node that reboots starts it, although it is already running on another node. For a clone, this is only a note.',
     fixSummary: '*Repair* runs `systemctl disable` on each node, which does not stop the service.',
   },
+  'unit-running-outside': {
+    check: 'workloads',
+    needs: ['pacemaker'],
+    severity: 'error',
+    impact: 'data',
+    during: 'never',
+    explanation:
+      'A service that Pacemaker runs on one node was also started on another node, where Pacemaker does not monitor it.',
+    fixSummary: '*Repair* stops the second copy with `systemctl stop`.',
+  },
   'fencing-disabled': {
     ...NO_FENCING,
     explanation: 'Fencing is disabled, so the resources of an isolated node may run twice.',

@@ -51,7 +51,8 @@ function compare(workload: Workload, after: Outcome): ResourcePrediction | null 
   const gained = after.nodes.filter((node) => !workload.nodes.includes(node));
   const promoted = after.promotedOn.filter((node) => !workload.promotedOn.includes(node));
   if (after.nodes.length === 0) return { ...own, fate: 'stops', to: [] };
-  if (promoted.length > 0) return { ...own, fate: 'promoted', to: promoted };
+  // A new instance sets its promotion score only when it has started, and may then win.
+  if (promoted.length > 0) return { ...own, fate: 'promoted', to: [...new Set([...promoted, ...gained])] };
   if (workload.promotedOn.length > 0 && !willServe({ ...workload, needsPromotion: true }, after))
     return { ...own, fate: 'demoted', to: [] };
   if (gained.length > 0) return { ...own, fate: 'moves', to: gained };

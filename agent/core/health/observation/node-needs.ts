@@ -13,6 +13,8 @@ export interface InstalledAgent {
   /** A program, an environment file or a directory that the unit cannot start without, and that does not exist. */
   readonly missingFile?: string;
   readonly missingUser?: string;
+  /** systemd is running the unit on this node. */
+  readonly isActive?: true;
   /** A service that the unit requires, and that cannot start. */
   readonly missingUnit?: string;
 }

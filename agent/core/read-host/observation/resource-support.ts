@@ -80,7 +80,7 @@ s/^WorkingDirectory=\(\/.*\)$/file \1/p
 s/^ExecStartPre=..*/Prepares=yes/
 /^\(EnvironmentFiles\|ExecStart\|WorkingDirectory\|file\)/!p`;
 const UNIT_PROPERTIES =
-  'LoadState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage,WorkingDirectory,StateDirectory,User,DynamicUser';
+  'LoadState,ActiveState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage,WorkingDirectory,StateDirectory,User,DynamicUser';
 
 /** Its arguments are the units. The services that one requires get the same tests, but their own requirements do not. */
 const TEST_UNITS = String.raw`test_units() {
@@ -94,7 +94,7 @@ const TEST_UNITS = String.raw`test_units() {
       User=*) getent passwd "$value" >/dev/null || [ $? != 2 ] || printf "MissingUser=%s\n" "$value" ;;
       Requires=* | BindsTo=*)
         for unit in $value; do
-          case $unit in *.service) test_units ,ActiveState "$unit" | while IFS= read -r own; do printf "requires %s %s\n" "$unit" "$own"; done ;; esac
+          case $unit in *.service) test_units '' "$unit" | while IFS= read -r own; do printf "requires %s %s\n" "$unit" "$own"; done ;; esac
         done ;;
       *) printf "%s\n" "$line" ;;
     esac
@@ -177,6 +177,7 @@ function readUnit(name: string, link: string, block: string): InstalledAgent {
     ...(missingFile !== undefined && { missingFile }),
     ...(user !== undefined && { missingUser: user }),
     ...(missingUnit !== undefined && { missingUnit }),
+    ...(/^ActiveState=active$/m.test(block) && { isActive: true as const }),
   };
   if (boot !== 'enabled') return unit;
   const isLinked = link !== '' && !/^(\/etc|\/run|(\/usr(\/local)?)?\/lib)\/systemd\/system\//.test(link);
