@@ -307,7 +307,7 @@ test('the Electron window of root shows the page', { skip: skip || (!isRoot && '
   const desktop = await openDesktop(packaged, true);
   try {
     const window = await desktop.open();
-    await window.until("document.body.innerText.includes('Add a host')", 60_000);
+    await window.until("document.body.innerText.includes('Connect to a cluster')", 60_000);
   } finally {
     desktop.close();
   }
@@ -361,7 +361,7 @@ describe('the app on a desktop with a tray', { skip }, () => {
     desktop = await openDesktop(packaged);
     panel = await desktop.startPanel();
     window = await desktop.open();
-    await window.until("document.body.innerText.includes('Add a host')", 30_000);
+    await window.until("document.body.innerText.includes('Connect to a cluster')", 30_000);
   });
   after(() => desktop?.close());
 
