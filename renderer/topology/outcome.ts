@@ -107,8 +107,7 @@ export function toDrillFault(cluster: ClusterView, failure: Failure): Fault | nu
 }
 
 export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {
-  const { facts, health } = cluster;
-  const { nodeIds } = failure;
+  const { facts } = cluster;
   const left = forecastMembership(facts, toLoss(cluster, failure));
   const { cutOff, quorate, votes } = left;
   const names = nameNodes(facts, cutOff);
@@ -118,9 +117,6 @@ export function outcomeOf(cluster: ClusterView, failure: Failure): Outcome {
     ...(lacksStores && storeFaults.length > 0 ? [describeStoreFaults(storeFaults)] : []),
     ...(quorate && cutOff.length > 0
       ? [`${names.length > 3 ? count(names.length, 'node') : names.join(', ')} would be cut off from the cluster.`]
-      : []),
-    ...(quorate && nodeIds.length + cutOff.length > 0
-      ? health.haGaps.slice(0, 1).map(({ message }) => `HA may also be affected: ${message}`)
       : []),
     ...(quorate
       ? []

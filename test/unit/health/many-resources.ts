@@ -6,6 +6,7 @@ export interface InventedResource {
   /** It is stopped without one. */
   readonly node?: string;
   readonly isDisabled?: boolean;
+  readonly isUnmanaged?: boolean;
   /** It starts after these. */
   readonly after?: readonly string[];
   /** It runs on the node of these. */
@@ -38,10 +39,13 @@ ${formatEach(resources, ({ id }) => `<primitive id="${id}" class="ocf" provider=
 </resources><constraints>${constraints}</constraints></configuration><status><node_state id="1"/></status></cib>`;
 }
 
-function formatResource({ id, isDisabled = false, node }: InventedResource, agent: string): string {
+function formatResource(
+  { id, isDisabled = false, isUnmanaged = false, node }: InventedResource,
+  agent: string,
+): string {
   const state =
     node === undefined ? 'role="Stopped" active="false">' : `role="Started" active="true"><node name="${node}"/>`;
-  return `<resource id="${id}" resource_agent="${agent}" managed="true" ${isDisabled ? 'target_role="Stopped" ' : ''}${state}</resource>`;
+  return `<resource id="${id}" resource_agent="${agent}" managed="${!isUnmanaged}" ${isDisabled ? 'target_role="Stopped" ' : ''}${state}</resource>`;
 }
 
 function formatMonitor(

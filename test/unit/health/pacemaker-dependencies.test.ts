@@ -32,6 +32,25 @@ test('resources that wait for each other share their cause, whichever comes firs
   }
 });
 
+test('an unmanaged resource counts as stopped on purpose only while no node is fenced', () => {
+  const answers = inventAnswers([
+    { id: 'web', isUnmanaged: true },
+    { id: 'ip', after: ['web'] },
+  ]);
+  assert.equal(
+    answerOf(assessAnswers(answers), 'workloads', 'ip'),
+    'off: Depends on web, which is unmanaged and stopped.',
+  );
+  const event = '<fence_event action="reboot" target="db3" status="success" completed="2023-11-14 22:12:00Z"/>';
+  const monitor = (answers['monitor'] ?? '')
+    .replace('id="3" online="true"', 'id="3" online="false"')
+    .replace('</pacemaker-result>', `<fence_history>${event}</fence_history>$&`);
+  assert.equal(
+    answerOf(assessAnswers({ ...answers, monitor }), 'workloads', 'web'),
+    'unknown: Unmanaged and stopped. web may have stopped when db3 failed.',
+  );
+});
+
 test('a resource shares the bans of all that it must run with', () => {
   const cluster = assess([
     { id: 'disk', node: 'db1', bannedFrom: ['db2'] },

@@ -88,6 +88,11 @@ describe('on Pacemaker', () => {
       assert.equal(see(readings).health.label, 'db1, db2 and db3 were fenced');
     });
 
+    test('the time is that of the last fencing, whichever journal has it', () => {
+      const readings = readJournals({ db1: [line(600, 'db2')], db3: [line(100, 'db2')] });
+      assert.equal(findWarning(see(readings))?.message, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
+    });
+
     test('a manual confirmation and a removed node raise none', () => {
       const readings = readJournals({ db1: [line(100, 'db2', 'a human'), line(100, 'db9')] });
       assert.equal(findWarning(see(readings)), undefined);

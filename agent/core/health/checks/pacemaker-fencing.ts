@@ -113,21 +113,29 @@ export function reportUnclean(
 const listFenceTargets = (cluster: PacemakerCluster): string[] =>
   cluster.status.nodes.flatMap(({ name }) => (cluster.isStale(name) && !cluster.isOurs ? [] : name));
 
+/** Returns the resources whose recovery would wait for the fencing of one of these nodes. */
+function listExposed(
+  { status, workloads }: PacemakerCluster,
+  targets: readonly { readonly name: string }[],
+): Workload[] {
+  const hosts = withGuestNodes(
+    status,
+    targets.map(({ name }) => name),
+  );
+  return workloads.filter(({ isClone, lostOn = [], nodes, promotedOn }) =>
+    [...(isClone ? promotedOn : nodes), ...lostOn].some((node) => hosts.includes(node)),
+  );
+}
+
 function findUnfenceable(cluster: PacemakerCluster): Finding[] {
-  const { cib, nameOf, status } = cluster;
+  const { cib, nameOf } = cluster;
   const bare = listFenceTargets(cluster).flatMap((name) => {
     const coverage = findCoverage(cluster, name);
     return coverage.kind === 'missing' && isUnconfigured(coverage) ? { name, node: nameOf(name), coverage } : [];
   });
   if (bare.length === 0) return [];
   const nodes = bare.map(({ node }) => node);
-  const hosts = withGuestNodes(
-    status,
-    bare.map(({ name }) => name),
-  );
-  const exposed = cluster.workloads.filter(({ isClone, lostOn = [], nodes: own, promotedOn }) =>
-    [...(isClone ? promotedOn : own), ...lostOn].some((node) => hosts.includes(node)),
-  );
+  const exposed = listExposed(cluster, bare);
   const subjects = [...nodes, ...idsOf(exposed.filter(isService))];
   const evidence = bare.map(({ coverage, name, node }) => ({ node, text: describeGap(coverage, name) }));
   const lacksSbd = bare.some(({ coverage }) => coverage.gap === 'device' && coverage.lacksSbd);
@@ -166,7 +174,7 @@ function findUnreached(cluster: PacemakerCluster): Finding[] {
   const unreached = cluster.status.nodes.flatMap(({ name, state }) => {
     const coverage = findCoverage(cluster, name);
     if (state === 'offline' || coverage.kind !== 'missing' || coverage.gap !== 'offline') return [];
-    return { node: cluster.nameOf(name), text: describeGap(coverage, name) };
+    return { name, node: cluster.nameOf(name), text: describeGap(coverage, name) };
   });
   const nodes = unreached.map(({ node }) => node);
   if (nodes.length === 0) return [];
@@ -175,7 +183,8 @@ function findUnreached(cluster: PacemakerCluster): Finding[] {
       message: `Pacemaker cannot fence ${listSome(nodes)} while other nodes are offline.`,
       severity: 'warning',
       nodes,
-      evidence: unreached,
+      workloads: listUnprotected(listExposed(cluster, unreached)),
+      evidence: unreached.map(({ node, text }) => ({ node, text })),
       remedy: {
         text: 'Bring the other nodes online, or allow the fence device on a node that is online.',
         needsAbsentNodes: true,
@@ -229,6 +238,7 @@ function findFailedLoginGaps(cluster: PacemakerCluster): Finding[] {
       detail: describeGap({ ...first, devices, from, isCertain }, first.name),
       summary,
       nodes,
+      workloads: listUnprotected(listExposed(cluster, gaps)),
       remedy: {
         text: `Check the address and the password of the device, and that ${listSome(from)} may reach it. Then run the health check, which tests the login again.`,
         command: `stonith_admin --query ${quote(devices[0] ?? '')}; echo "exit code $?"`,

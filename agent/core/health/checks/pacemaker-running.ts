@@ -364,6 +364,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
         !status.containers?.[node] && !status.nodes.some(({ name, state }) => name === node && state === 'unclean'),
     );
   const offline = status.nodes.flatMap(({ name, state }) => (state === 'offline' ? name : []));
+  const fenced = (status.fenced ?? []).map(({ node }) => node);
   const unmonitored: Workload[] = [];
   const outages: Outage[] = [];
   const starting: Workload[] = [];
@@ -401,6 +402,9 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       const isHeld = cluster.isOurs && root === workload && !workload.isManaged && !status.isPaused;
       const off = { ...diagnosis, workload, ...(isHeld && { reason: { kind: 'unmanaged' } as const }) };
       switchedOff.push(off);
+      // Pacemaker forgets what a fenced node has run, so it cannot tell a stop by hand from a stop with that node.
+      if (reason.kind === 'unmanaged' && !isHeld && fenced.length > 0)
+        return say('unknown', `${describeOff(off)} ${root.id} may have stopped when ${listed(fenced)} failed.`);
       return say('off', describeOff(off));
     }
     if (isNodeMonitor(workload) && (lacksNodes(diagnosis) || reason.kind === 'fencing'))

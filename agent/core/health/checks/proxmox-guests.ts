@@ -330,7 +330,7 @@ function reportFailure(
     .flatMap(({ task: own }) => (own === undefined ? [] : { node: own.node, text: `Task ${own.upid} ${own.text}` }));
   return reportFault(fault, {
     message: `${sentence}.`,
-    detail: sids.length > 1 && !isCommon ? `For each: ${reason}` : reason,
+    detail: sids.length > 1 && !isCommon ? `${sids[0]}: ${reason} The others have the same cause.` : reason,
     ...(cause && { cause: cause(nameGuests(sids), owners) }),
     summary,
     nodes,

@@ -95,8 +95,11 @@ function findFencings(facts: Facts): Occurrence | [] {
   const by = !isReset ? '' : isOne ? ' by its watchdog' : ' by their watchdogs';
   const count = fencings.length > nodes.length ? ` ${fencings.length} times${isOne ? '' : ' in total'}` : '';
   const events = new Map([...histories.flat(), ...logged].map(({ atMs, node }) => [`${node} ${atMs}`, { node, atMs }]));
+  // The longest list may lack the last fencing.
+  const newestMs = Math.max(...[...events.values()].map(({ atMs }) => atMs));
+  const lastMs = newestMs > last.atMs + SKEW_MS ? newestMs : last.atMs;
   return {
-    message: `${summary}${by}${count}${fencings.length > 1 ? ', most recently' : ''} at ${formatEventTime(last.atMs)}.`,
+    message: `${summary}${by}${count}${fencings.length > 1 ? ', most recently' : ''} at ${formatEventTime(lastMs)}.`,
     summary,
     nodes,
     evidence: fencings.slice(0, MAX_EVIDENCE).map(({ evidence }) => evidence),

@@ -3,7 +3,7 @@ import type { Assessment } from '../cluster/assess.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/workloads.ts';
-import { describeGap, findCoverage, isUnconfigured, type Coverage } from '../checks/fence-coverage.ts';
+import { describeGap, findCoverage, type Coverage } from '../checks/fence-coverage.ts';
 import { findPacemaker, readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { StoppedGroup } from '../presenter/stopped-groups.ts';
@@ -49,7 +49,7 @@ const NOTHING: NodeServices = { role: null, mode: null, fencing: null, resources
 function describeCoverage(coverage: Coverage, node: string): NodeServices['fencing'] {
   if (coverage.kind === 'missing')
     return {
-      text: isUnconfigured(coverage) ? 'No fence device' : 'Fencing not working',
+      text: coverage.gap === 'device' ? 'No fence device' : 'Fencing not working',
       detail: describeGap(coverage, node),
       isMissing: true,
     };

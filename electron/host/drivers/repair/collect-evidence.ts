@@ -123,6 +123,13 @@ const isHostUp = (connection: ConnectionState): boolean =>
     ? connection.refused === true
     : ['unknown-key', 'changed-key', 'needs-credentials', 'sudo-refused'].includes(connection.kind);
 
+/** A node that shuts down refuses connections until its power is off, so an earlier refusal is no sign of life. */
+async function repeatRefusedConnection(host: RemoteHost): Promise<void> {
+  if (host.capture !== null || host.connection.kind !== 'unreachable' || host.connection.refused !== true) return;
+  host.reconnect();
+  await until(() => host.connection.kind !== 'connecting', PROBE_MS, 50);
+}
+
 /** The lab knows which of its nodes are off. Their addresses belong to this machine, and keep responding. */
 function listStoppedLabNodes(fleet: Fleet, { members }: ClusterView): number[] {
   const stopped = fleet.lab()?.nodes.filter(({ state }) => state === 'stopped') ?? [];
@@ -389,6 +396,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     candidates.flatMap(({ adopted }) => (adopted === null ? [] : [corosyncMajorOf(adopted.observation)]))[0] ?? null;
   const dialect = view.engine === 'corosync' ? dialectOf(major) : 'bundled';
   const questions = listStateQuestions({ kind, dialect });
+  await Promise.all(candidates.map(repeatRefusedConnection));
   const probed = await Promise.all(candidates.map(async (host) => ((await responds(host)) ? [host] : [])));
   // Only the agent knows the state of its engine.
   const hosts = probed.flat().filter((host) => kind !== 'agent' || host.reachable);
