@@ -3,10 +3,17 @@ import type { Command } from 'commander';
 import { CEPH_SCRIPT_MS } from '../../core/ceph/script.ts';
 import { nodeNamed } from '../../core/conf/named-node.ts';
 import { answerText, mayStop } from '../../core/may-stop/may-stop.ts';
-import { describeScene, forecastLoss, reportForecast, toNodeLoss } from '../../core/health/forecast/forecast.ts';
+import {
+  describeScene,
+  forecastLoss,
+  reportForecast,
+  toNodeLoss,
+  type Simulation,
+} from '../../core/health/forecast/forecast.ts';
 import { shutdownOf } from '../../core/health/forecast/membership.ts';
 import { assessCluster } from '../../core/health/cluster/assess.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';
+import { reconcileStandby } from '../../core/health/cluster/standby.ts';
 import { failureScript, readFailureSimulation } from '../../core/pacemaker/simulate-failure.ts';
 import { messageOf } from '../../core/result.ts';
 import { visibleText } from '../../core/visible-text.ts';
@@ -104,10 +111,15 @@ export async function readStopFacts(
     readStandby(tree),
     ownVerdict(node, state),
   ]);
-  const facts = ownFacts(node, state, underWay, standby, await armedWatchdog());
+  const simulating = simulateShutdown(ownFacts(node, state, underWay), nodeIds);
+  const status = (await simulating.catch(() => null))?.status ?? null;
+  const drained = reconcileStandby(standby, status, underWay !== null);
+  const facts = ownFacts(node, state, underWay, drained, await armedWatchdog());
   const details = {
     ...measuredByPmxcfs(rrd ?? ''),
-    pacemaker: await askPacemaker(node, state, facts, nodeIds).catch(messageOf),
+    pacemaker: await simulating
+      .then((simulation) => simulation && forecastResources(node, state, facts, nodeIds, simulation))
+      .catch(messageOf),
     ownStorages: {},
   };
   return nodeIds.map((nodeId, index) =>
@@ -165,15 +177,22 @@ async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> 
   });
 }
 
-/** Null where no Pacemaker runs. Only the other nodes know whether they have what a resource needs, so they are asked too. */
-async function askPacemaker(node: Node, state: NodeState, own: Facts, nodeIds: readonly number[]) {
-  const loss = shutdownOf(nodeIds);
-  const simulation = readFailureSimulation(
-    await runProgram('sh', ['-c', failureScript(toNodeLoss(own.cluster, loss))]),
-  );
-  if (simulation === null) return null;
+/** Null where no Pacemaker runs. */
+async function simulateShutdown({ cluster }: Facts, nodeIds: readonly number[]): Promise<Simulation | null> {
+  const script = failureScript(toNodeLoss(cluster, shutdownOf(nodeIds)));
+  return readFailureSimulation(await runProgram('sh', ['-c', script]));
+}
+
+/** Only the other nodes know whether they have what a resource needs, so they are asked too. */
+async function forecastResources(
+  node: Node,
+  state: NodeState,
+  own: Facts,
+  nodeIds: readonly number[],
+  simulation: Simulation,
+) {
   const needsEvidence = simulation.transition.actions.length > 0;
   const observed = needsEvidence ? assessCluster(await observeNodes(node, state, false)) : null;
   const scene = describeScene(observed?.facts ?? own);
-  return reportForecast(scene, forecastLoss(scene, loss, simulation)).effects;
+  return reportForecast(scene, forecastLoss(scene, shutdownOf(nodeIds), simulation)).effects;
 }

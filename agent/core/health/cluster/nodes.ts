@@ -7,6 +7,7 @@ import { valueOf, statusOf, whyNoEngine, type NodeStandby, type Observation } fr
 import { findStoreFault } from './find-store-fault.ts';
 import { findStray, matchHosts, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
+import { reconcileStandby } from './standby.ts';
 
 /** An entry of the app's host list. */
 export interface HostEntry {
@@ -93,14 +94,8 @@ export function faultsOf(host: Observation): readonly NodeFinding[] {
     : [];
 }
 
-/** Our agent keeps its own record of a standby, which remains if somebody ends the standby with a tool of Pacemaker. */
-function listStandby({ agent, pacemaker, standby }: Observation): readonly NodeStandby[] {
-  const { dc = null, isPaused = false, nodes = [], resources = [] } = valueOf(pacemaker) ?? {};
-  // A rolling run records the standby before it drains the node, and HA without resources needs none.
-  const isDecided = valueOf(agent)?.underWay === null && dc !== null && !isPaused && resources.length > 0;
-  const online = nodes.flatMap(({ nodeId, state }) => (isDecided && state === 'online' ? nodeId : []));
-  return (valueOf(standby) ?? []).filter(({ nodeId }) => !online.includes(nodeId));
-}
+const listStandby = ({ agent, pacemaker, standby }: Observation): readonly NodeStandby[] =>
+  reconcileStandby(valueOf(standby) ?? [], valueOf(pacemaker), valueOf(agent)?.underWay !== null);
 
 export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonly ListedMember[]): AssessedNode<R>[] {
   const { entries, others, partitions, primary, reporters } = scene;
