@@ -26,6 +26,7 @@ import type { RollingEdge } from '../rolling/app-led.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
 import type { Terminal } from '../ssh/terminal.ts';
 import type { AdoptedHistory } from '../task-log/adopted-history.ts';
+import type { ProxmoxDisarming } from './adopted/active-ha.ts';
 
 export interface DriverContext {
   readonly fleet: Fleet;
@@ -144,11 +145,11 @@ export interface Features {
   readonly shutdown: {
     /** node-scripts/shutdown.sh chooses its tools by it. */
     readonly kind: 'agent' | 'pacemaker' | 'proxmox';
-    /** Whether HA of Proxmox VE must be disarmed. The error says why it cannot be. */
-    readonly planDisarm?: Method<[], Promise<Result<boolean, string>>>;
+    /** How HA of Proxmox VE is disarmed, or null without HA. The error says why it cannot be. */
+    readonly planDisarm?: Method<[], Promise<Result<ProxmoxDisarming | null, string>>>;
   };
 
-  /** Failure drills are the same on every type. A driver has this only if test/hosts/drill has passed on its type. */
+  /** Failure drills are the same on every type that has them. */
   readonly drill: true;
 
   readonly firewall: {

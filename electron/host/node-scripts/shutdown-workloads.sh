@@ -148,9 +148,40 @@ remove_from_cib() {
   cib=$(limited 30 cibadmin --query) && ! echo "$cib" | grep -q "id=\"$prefix-$2"
 }
 
+# Prints "SID STATE" for each HA resource of Proxmox VE.
+list_ha_states() {
+  text=$(limited 10 sh -c 'cd /etc/pve/ha && { [ ! -e resources.cfg ] || cat resources.cfg; }') || return 1
+  echo "$text" | awk '/^[a-z]+:/ { if (sid) print sid, state; sid = $1 $2; state = "started" } $1 == "state" { state = $2 }
+    END { if (sid) print sid, state }'
+}
+
+# Before pve-ha-manager 5.1.3, only the state "ignored" keeps HA away across a reboot. The former states are among the keys, because
+# another node may have to restore them. A resource in the state "error" does not run, and ha-manager refuses to change it.
+ignore_ha_resources() {
+  saved=/etc/pve/$prefix/ha-states
+  states=$(list_ha_states) && status=$(limited 60 ha-manager status) || return 1
+  limited 5 test -e "$saved" || echo "$states" | limited 20 sh -c 'cat > "$1.new" && mv "$1.new" "$1"' sh "$saved" || return 1
+  echo "$states" | while read -r sid state; do
+    case $state in '' | ignored | disabled) continue ;; esac
+    echo "$status" | grep -q "^service $sid (.*, error)" || limited 60 ha-manager set "$sid" --state ignored || exit 1
+  done
+}
+
+# A resource that somebody has changed or removed meanwhile is left alone.
+restore_ha_states() {
+  read_keys || return 1
+  has_word "$keys" ha-states || return 0
+  saved=$(limited 10 cat "/etc/pve/$prefix/ha-states") && states=$(list_ha_states) || return 1
+  echo "$saved" | while read -r sid state; do
+    case $state in ignored | disabled) continue ;; esac
+    ! echo "$states" | grep -qx "$sid ignored" || limited 60 ha-manager set "$sid" --state "$state" || exit 1
+  done
+}
+
 # With "freeze" nothing would shut the HA guests down. With "ignore", qm and pct treat them as ordinary guests.
 suspend_ha() {
   if [ "$ha" = proxmox ]; then crm_command disarm-ha ignore && wait_until_disarmed 180
+  elif [ "$ha" = proxmox-services ]; then ignore_ha_resources
   elif [ "$kind $has_pacemaker" = 'agent yes' ]; then set_property maintenance-mode true && { limited 60 crm_resource --wait || :; }; fi
 }
 

@@ -141,6 +141,11 @@ shut_down() {
   fi
   wait_for_jobs
   once suspended 'Suspend HA' suspend_ha
+  if [ "$ha" = proxmox-services ]; then
+    must 'Stop pve-ha-lrm' stop_ha_service pve-ha-lrm 300
+    meet lrm
+    must 'Stop pve-ha-crm' stop_ha_service pve-ha-crm 120
+  fi
   [ "$ha" = none ] || must 'Check that the watchdog is closed' wait_until_disarmed 60
   if ! is_marked recorded; then
     must 'Record what is running' record_workloads
@@ -262,6 +267,7 @@ restore() {
   tell "$phase"
   release_boot
   [ "$kind" = pacemaker ] || until is_writable; do sleep 1; done
+  [ "$ha" != proxmox-services ] || until run 'Start the HA services' start_ha_services; do tell "$phase ha"; sleep 10; done
   [ "$has_pacemaker" != yes ] || until run 'Start Pacemaker' start_pacemaker; do tell "$phase ha"; sleep 10; done
   # The others may still be shutting down, and wait for this node.
   is_marked voted || post abort
@@ -281,6 +287,7 @@ restore() {
     gather "up$step"
   done
   [ "$ha" != proxmox ] || insist ha 'Arm HA' arm_proxmox_ha
+  [ "$ha" != proxmox-services ] || insist ha 'Restore the states of the HA resources' restore_ha_states
   if poll_start && is_leader; then gather finished; remove_keys
   else until ! poll_start || post "finished.$self"; do sleep 1; done; fi
   if is_marked powering-off; then finish 'done'; else finish undone; fi

@@ -26,7 +26,7 @@ export const factsOf = (more: Partial<ShutdownFacts> = {}): ShutdownFacts => ({
   nodes: [nodeOf(1, { guests: [guestOf(100, 10)] }), nodeOf(2, { guests: [guestOf(101, 2)] }), nodeOf(3)],
   offline: [],
   obstacles: [],
-  disarming: ok(true),
+  disarming: ok('proxmox'),
   running: [100, 101, 102].map((vmid) => ({ kind: 'vm', name: null, vmid })),
   hasQDevice: false,
   ...more,

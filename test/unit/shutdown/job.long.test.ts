@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { ok } from '../../../agent/core/result.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { formatJobFiles } from '../../../electron/host/drivers/shutdown/job-files.ts';
 import { factsOf } from './facts.ts';
@@ -20,7 +21,12 @@ const PROGRAMS = {
   stop) rm "$ROOT/$NODE/running/$2" ;;
 esac
 echo "$1 $2" >> "$ROOT/events"`,
-  'ha-manager': `[ ! -e "$ROOT/ha-fails" ] || [ "$2" = arm-ha ] || { echo 'no manager'; exit 1; }
+  'ha-manager': `case $1 in
+  status) cat "$ROOT/ha-status"; exit ;;
+  set) echo "$2 $4" >> "$ROOT/events"
+    exec perl -00 -pi -e "s/\\tstate .*\\n//, s/\\n/\\n\\tstate $4\\n/ if /^vm: \${2#vm:}\\n/" "$ROOT/pve/ha/resources.cfg" ;;
+esac
+[ ! -e "$ROOT/ha-fails" ] || [ "$2" = arm-ha ] || { echo 'no manager'; exit 1; }
 echo "$2" >> "$ROOT/events"
 if [ "$2" = arm-ha ]; then echo '{}'; else echo '{"disarm":{"state":"disarmed"}}'; fi > "$ROOT/pve/ha/manager_status"`,
   pvesm: '[ -e "$ROOT/nas-down" ] || echo "nas nfs active"',
@@ -35,7 +41,7 @@ durable() { :; }
 logger() { :; }
 `;
 
-function open(t: TestContext, killAfterS: number | null = null) {
+function open(t: TestContext, killAfterS: number | null = null, facts = factsOf()) {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-shutdown-'));
   const ended = new AbortController();
   t.after(() => {
@@ -55,7 +61,6 @@ function open(t: TestContext, killAfterS: number | null = null) {
   for (const [name, text] of Object.entries(PROGRAMS)) write(`bin/${name}`, `#!/bin/sh\n${text}\n`);
   write('pve/ha/manager_status', '{}');
   setOnline(NODES);
-  const facts = factsOf();
   for (const node of facts.nodes) {
     const { nodeId } = node;
     const files = formatJobFiles(facts, node, { id: 'a1', author: 'ann', killAfterS });
@@ -115,6 +120,19 @@ test('guests stop and start in the order of the whole cluster, and wait only for
   await booting;
   assert.deepEqual(cluster.listEvents(), ['start 101', 'start 100', 'start 102', 'arm-ha']);
   assert.deepEqual([cluster.read('3/job/outcome'), cluster.listShared()], ['done\n', ['.members', 'ha']]);
+});
+
+test('an older HA manager ignores its resources until they run again, and keeps the states that it had', async (t) => {
+  const cluster = open(t, null, factsOf({ disarming: ok('proxmox-services') }));
+  const states = ['', '\tstate stopped\n', '\tstate ignored\n', '\tstate disabled\n', '\tstate started\n'];
+  const sections = states.map((state, index) => `vm: ${100 + index}\n\tcomment state of mind\n${state}\n`);
+  cluster.write('pve/ha/resources.cfg', sections.join(''));
+  cluster.write('ha-status', 'service vm:100 (pve1, started)\nservice vm:104 (pve1, error)\n');
+  await cluster.run(NODES);
+  assert.deepEqual(cluster.listEvents().slice(0, 3), ['vm:100 ignored', 'vm:101 ignored', 'shutdown 102']);
+  await cluster.boot(NODES);
+  assert.deepEqual(cluster.listEvents().slice(2), ['start 102', 'vm:100 started', 'vm:101 stopped']);
+  assert.deepEqual(cluster.listShared(), ['.members', 'ha']);
 });
 
 test('nothing stops if the app has ended before it started every job', async (t) => {

@@ -136,12 +136,13 @@ export function planDisarmForCreation(link: RemoteHost): { checks: Check[]; step
 }
 
 /** The job of a cluster shutdown disarms HA itself, because it must stay disarmed across the reboots. */
-export async function planDisarmForShutdown(fleet: Fleet, clusterId: string): Promise<Result<boolean, string>> {
+export async function planDisarmForShutdown(
+  fleet: Fleet,
+  clusterId: string,
+): Promise<Result<ProxmoxDisarming | null, string>> {
   const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
   const manager = findManager(nodes);
   if (manager !== null && manager.disarm !== null)
     return err('HA is disarmed, and the start would arm it. Arm it first on the High availability page.');
-  if (!isHaArmed(nodes) && (manager?.services.length ?? 0) === 0) return ok(false);
-  if (disarmMethodOf(nodes) === 'proxmox') return ok(true);
-  return err('HA can be disarmed only with pve-ha-manager 5.1.3 or later on every node. Update the nodes first.');
+  return ok(isHaArmed(nodes) || (manager?.services.length ?? 0) > 0 ? disarmMethodOf(nodes) : null);
 }

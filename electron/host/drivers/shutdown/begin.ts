@@ -50,7 +50,7 @@ async function readFacts(context: Context, clusterId: string): Promise<ShutdownF
   const online = members.filter(({ state }) => state === 'member');
   const [read, disarming, listed] = await Promise.all([
     Promise.allSettled(online.map((member) => readNode(fleet, member))),
-    planDisarm?.(context, clusterId) ?? ok(false),
+    planDisarm?.(context, clusterId) ?? ok(null),
     driver.guests?.guests(context, clusterId),
   ]);
   const failures = read.flatMap((node) => (node.status === 'rejected' ? messageOf(node.reason) : []));

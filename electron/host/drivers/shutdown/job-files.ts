@@ -25,7 +25,7 @@ author=${quote(order.author)}
 self=${node.nodeId}
 nodes=${formatIds(nodes)}
 monitors=${formatIds(nodes.filter(({ ceph }) => ceph?.isMonitor))}
-ha=${disarming.ok && disarming.value ? 'proxmox' : 'none'}
+ha=${(disarming.ok && disarming.value) || 'none'}
 has_pacemaker=${formatFlag(usesPacemaker(facts))}
 has_ceph=${formatFlag(node.ceph !== null)}
 sets_noout=${formatFlag(setsNoout(node))}

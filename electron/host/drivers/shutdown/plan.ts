@@ -4,6 +4,7 @@ import { counted, isOrAre } from '../../../../agent/core/counted.ts';
 import type { Result } from '../../../../agent/core/result.ts';
 import { guestName } from '../../../../agent/core/rolling/facts.ts';
 import type { Check, GuestView, PlannedHostStep, ProcedurePlan, ShutdownRequest } from '../../api.ts';
+import type { ProxmoxDisarming } from '../adopted/active-ha.ts';
 import type { Features } from '../driver.ts';
 import type { NodeFacts } from './facts.ts';
 
@@ -24,8 +25,8 @@ export interface ShutdownFacts {
   readonly offline: readonly string[];
   /** Sentences that forbid any shutdown now. */
   readonly obstacles: readonly string[];
-  /** Whether HA of Proxmox VE must be disarmed. */
-  readonly disarming: Result<boolean, string>;
+  /** How HA of Proxmox VE is disarmed, or null without HA. */
+  readonly disarming: Result<ProxmoxDisarming | null, string>;
   readonly running: readonly Pick<GuestView, 'kind' | 'name' | 'vmid'>[];
   readonly hasQDevice: boolean;
 }
@@ -115,7 +116,7 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
       where: on.length === nodes.length ? 'all nodes' : listNames(on),
     });
   const first = nodes.slice(0, 1);
-  const disarms = disarming.ok && disarming.value;
+  const method = disarming.ok ? disarming.value : null;
   const hasPacemaker = usesPacemaker(facts);
   const orderOf = new Map(nodes.flatMap(({ guests }) => guests.map(({ startup, vmid }) => [vmid, startup.order])));
   const groups = [...listOrders(facts), null]
@@ -125,7 +126,11 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
   const monitors = nodes.filter(({ ceph }) => ceph?.isMonitor);
   const others = nodes.filter((node) => !monitors.includes(node));
 
-  if (disarms) add('Disarm HA', 'ha-manager crm-command disarm-ha ignore', first);
+  if (method === 'proxmox') add('Disarm HA', 'ha-manager crm-command disarm-ha ignore', first);
+  if (method === 'proxmox-services') {
+    add('Make HA ignore its resources', 'ha-manager set SID --state ignored', first);
+    add('Stop the HA services', 'systemctl stop pve-ha-lrm; systemctl stop pve-ha-crm');
+  }
   if (hasPacemaker && kind === 'agent') add('Pause HA', 'crm_attribute --name maintenance-mode --update true', first);
   add('Record what is running, and hold the starts at the next boot', null);
   for (const group of groups.toReversed()) add(`Shut down ${listed(group)}`, null);
@@ -139,7 +144,9 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
   if (hasPacemaker)
     add('Start the resources on their former nodes', 'crm_attribute --name stop-all-resources --delete', first);
   if (groups.length > 0) add('Start the guests that were running, in startup order', null);
-  if (disarms) add('Arm HA', 'ha-manager crm-command arm-ha', first);
+  if (method === 'proxmox') add('Arm HA', 'ha-manager crm-command arm-ha', first);
+  if (method === 'proxmox-services')
+    add('Restore the states of the HA resources', 'ha-manager set SID --state STATE', first);
   return steps;
 }
 
