@@ -59,7 +59,8 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
     let isRefused = false;
     const startedMs = Date.now();
     const log = (line: string): void => console.log(`${Math.round((Date.now() - startedMs) / 1000)} s: ${line}`);
-    const find = (): ClusterView | undefined => app.snapshot().clusters.find(({ members }) => members.length === 3);
+    const find = (): ClusterView | undefined =>
+      app.snapshot().clusters.find(({ members }) => members.length === rig.nodes.length);
     const view = (): ClusterView => find() ?? assert.fail('the app shows no cluster');
     const last = (): Drill => view().drill?.last ?? assert.fail('the app shows no drill');
     const onAll = (script: string): Promise<string[]> =>
@@ -122,7 +123,7 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
     }
 
     async function assertClean(): Promise<void> {
-      assert.deepEqual(await onAll(LEFTOVERS), ['', '', '']);
+      assert.equal((await onAll(LEFTOVERS)).join(''), '');
       assert.deepEqual(findDoubleStarts(await rig.lab.readRuns()), []);
     }
 
@@ -155,11 +156,8 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
       assert.ok(await until(isBlocked, plan.blockS * 1000, 500), 'the block has no effect');
       assert.ok(await until(async () => !(await isBlocked()), (plan.blockS + 60) * 1000, 500), 'the block stays');
       assert.ok(Date.now() > (faultMs ?? 0) + (plan.blockS - 5) * 1000, 'the block has ended early');
-      assert.deepEqual(await onAll('nft list table inet ringmaster_drill | grep -c "expires\\|hook input"'), [
-        '1',
-        '1',
-        '1',
-      ]);
+      const counts = await onAll('nft list table inet ringmaster_drill | grep -c "expires\\|hook input"');
+      assert.deepEqual([...new Set(counts)], ['1']);
       await reopen();
       assert.equal((await finish(false)).outcome?.kind, 'passed');
       await assertClean();
@@ -186,7 +184,9 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
         'Stop ends the block of a whole link at once',
         async () => {
           await start({ kind: 'link', link: 1, node: null });
-          assert.ok(await until(async () => (await onAll(LINKS_DOWN)).join() === '2,2,2', 20_000, 300));
+          const isAllDown = async (): Promise<boolean> =>
+            (await onAll(LINKS_DOWN)).every((count) => Number(count) === rig.nodes.length - 1);
+          assert.ok(await until(isAllDown, 20_000, 300));
           await app.api.stopDrill(view().id);
           assert.equal(last().outcome?.kind, 'stopped');
           await assertClean();
@@ -258,6 +258,14 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           await app.api.checkUp(view().id);
           assert.ok(view().health.causes.every(({ fault: id }) => id !== 'node-fenced'));
           await assertTimes(drill, failedMs);
+        },
+      ],
+      race: [
+        'the isolation of one of two nodes is refused',
+        async () => {
+          const fault = { kind: 'isolate', node: (await findVictim()).name } as const;
+          const { refusals } = await app.api.planDrill(view().id, { fault, guests: null, watch: null });
+          assert.match(refusals.join(), /either side could fence the other/);
         },
       ],
       power: [

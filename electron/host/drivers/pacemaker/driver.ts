@@ -58,6 +58,7 @@ export const pacemakerDriver: ClusterDriver = {
     pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),
   },
   shutdown: { kind: 'pacemaker' },
+  drill: true,
   rolling: {
     ledBy: 'app',
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, pacemakerWorkloads(fleet, clusterId)),
@@ -67,7 +68,6 @@ export const pacemakerDriver: ClusterDriver = {
 export const pcsDriver: ClusterDriver = {
   ...pacemakerDriver,
   type: 'pcs',
-  drill: true,
   addressChange: changeAddressesWith(openAdoptedCluster),
   qdevice: changeQDeviceWith(pcsQDevicePlanners),
   rename: renameWith(planPcsRename),
