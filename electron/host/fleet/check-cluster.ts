@@ -51,10 +51,12 @@ export async function checkCluster(
 async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Promise<void> {
   const { members } = fleet.cluster(clusterId);
   const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
-  const measurements = watchers.flatMap((watcher) => [
-    isFresh ? watcher.inspectRest() : watcher.inspectAll(true),
-    watcher.testFenceDevices(true),
-  ]);
+  // The reading says which fence devices there are, so an older one is renewed first.
+  const measurements = watchers.flatMap((watcher) =>
+    isFresh
+      ? [watcher.inspectRest(), watcher.testFenceDevices(true)]
+      : watcher.inspectAll(true).then(() => watcher.testFenceDevices(true)),
+  );
   await withinOr(Promise.allSettled(measurements), MEASURE_MS, []);
 }
 

@@ -74,6 +74,8 @@ export class HostWatcher {
 
   /** Logs in to the fence devices that are due, or with `isComplete` to all that this node tests. */
   async testFenceDevices(isComplete: boolean): Promise<void> {
+    // Our agent reports a host before its first reading has ended, so a health check may come that early.
+    if (this.#last === null) await this.#running;
     const observation = this.#last?.observation;
     if (observation === undefined || this.#isClosed) return;
     if (await this.#fenceTester.test(observation, this.#answers, isComplete)) await this.#schedule(false);

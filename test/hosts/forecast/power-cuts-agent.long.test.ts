@@ -64,7 +64,7 @@ describePowerCuts({
   ...PACEMAKER_CHOICES,
   defaultCuts: [
     'whole/none/power-cut/hp3',
-    'whole/memory-short/power-cut/hp3',
+    'fence-password-changed/memory-short/power-cut/hp1',
     'maintenance-mode/unit-masked/power-cut/hp1',
   ],
   open,
