@@ -117,6 +117,11 @@ li + li {
   translate: -100%;
 }
 
+/* Seven labels overlap in a narrow panel. */
+.axis :first-child:nth-last-child(7) ~ :nth-child(even) {
+  opacity: 0;
+}
+
 .values {
   display: flex;
   align-items: center;

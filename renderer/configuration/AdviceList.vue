@@ -8,7 +8,8 @@ import Button from '../ui/Button.vue';
 /** The design advice on a corosync.conf, each with its remedy. */
 defineProps<{
   advice: readonly Advice[];
-  actions: Readonly<Record<Advice['actions'][number], () => void>>;
+  /** A remedy without an action gets no button. */
+  actions: Readonly<Partial<Record<Advice['actions'][number], () => void>>>;
 }>();
 const emit = defineEmits<{ reveal: [line: number]; fix: [advice: Advice] }>();
 
@@ -46,12 +47,12 @@ watch(isOpen, (open) => localStorage.setItem(STORAGE_KEY, open ? 'open' : 'folde
           {{ item.fix.title }}
         </Button>
         <Button
-          v-for="action in item.actions"
+          v-for="action in item.actions.filter((one) => one in actions)"
           :key="action"
           size="s"
           variant="secondary"
           :icon="Plus"
-          @click="actions[action]()"
+          @click="actions[action]?.()"
         >
           {{ LABELS[action] }}
         </Button>

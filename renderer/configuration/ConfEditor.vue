@@ -15,6 +15,7 @@ import { route } from '../routing/route.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
+import { offersQDevice } from '../words/qdevice-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AdviceList from './AdviceList.vue';
 import { useDraftAnalysis } from './draft-analysis.ts';
@@ -156,11 +157,11 @@ function pick(part: RingPart | null): void {
   if (tab.value === 'form' && index !== null) void form.value?.show(`node#${index}`, false);
 }
 
-const remedies = {
+const remedies = computed(() => ({
   'add-link': () => void picture.value?.canvas?.perform({ kind: 'add-link' }),
   'add-node': () => void picture.value?.canvas?.perform({ kind: 'add-node' }),
-  'add-qdevice': () => void picture.value?.canvas?.perform({ kind: 'add-qdevice' }),
-};
+  ...(offersQDevice(cluster) && { 'add-qdevice': () => void picture.value?.canvas?.perform({ kind: 'add-qdevice' }) }),
+}));
 
 function fix({ fix: found }: Pick<Diagnostic, 'fix'>): void {
   if (found !== null) text.value = applyEdits(text.value, found.edits);

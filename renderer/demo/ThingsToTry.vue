@@ -51,6 +51,7 @@ const AGENT_TOUR: readonly TourStep[] = [
 const open = ref(false);
 const steps = computed(() => (kind === 'proxmox' ? PROXMOX_TOUR : AGENT_TOUR));
 const other = computed((): DemoKind => (kind === 'proxmox' ? 'agent' : 'proxmox'));
+const doneCount = computed(() => steps.value.filter(({ step }) => tried.includes(step)).length);
 const next = computed(() => steps.value.find(({ step }) => !tried.includes(step)) ?? null);
 
 function show(screen: Screen): void {
@@ -70,7 +71,7 @@ function show(screen: Screen): void {
   <PopoverRoot v-model:open="open">
     <PopoverTrigger as-child>
       <Button size="s" :icon="ListChecks" data-testid="things-to-try">
-        Things to try <span class="muted">{{ tried.length }} of {{ steps.length }}</span>
+        Things to try <span class="muted">{{ doneCount }} of {{ steps.length }}</span>
       </Button>
     </PopoverTrigger>
     <PopoverPortal>

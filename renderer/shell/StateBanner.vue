@@ -142,9 +142,7 @@ function chooseAction(cluster: ClusterView): Action {
     return { text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) };
   const showsCause = showsPanel.value && health.shownCheck === health.worst;
   if (showsCause && cluster.capabilities.isLive && members.some(({ status }) => status.isOut)) {
-    // The Proxmox VE demo has no logs.
-    const rest = cluster.simulated === true && cluster.adopted !== null ? 'activity' : '';
-    return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest }) };
+    return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
   }
   return { text: 'Show the cause', run: showCause };
 }

@@ -29,7 +29,7 @@ const procedures = computed(() =>
           <Minus v-else class="icon" aria-label="Unavailable:" />
           <div>
             {{ title }}
-            <p v-if="unavailable !== undefined" class="muted">{{ unavailable.reason }}</p>
+            <p v-if="unavailable !== undefined && !cluster.simulated" class="muted">{{ unavailable.reason }}</p>
             <code v-if="unavailable?.command !== undefined" class="mono breaks">{{ unavailable.command }}</code>
           </div>
         </li>

@@ -81,7 +81,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
         })
       : []),
     ...rollingEntries(cluster),
-    reportEntry(clusterId),
+    ...when(!cluster.capabilities.lacksLogs, reportEntry(clusterId)),
     ...listCaptureEntries(cluster),
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',

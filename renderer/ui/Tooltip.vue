@@ -13,7 +13,7 @@ const {
 </script>
 
 <template>
-  <TooltipRoot :disabled="disabled">
+  <TooltipRoot :disabled="disabled" ignore-non-keyboard-focus>
     <TooltipTrigger as-child>
       <slot />
     </TooltipTrigger>

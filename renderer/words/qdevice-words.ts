@@ -82,3 +82,7 @@ export const qdeviceCluster = ({ host, report }: HostView, clusters: readonly Cl
     const names = [host.address, report?.hostname, ...(report?.addresses.map(({ address }) => address) ?? [])];
     return witness !== undefined && names.includes(witness.host);
   })?.name ?? null;
+
+/** A real cluster that cannot set one up says which command can. A demo has nothing to say, and null stands for a file. */
+export const offersQDevice = (cluster: ClusterView | null): boolean =>
+  cluster?.simulated !== true || cluster.capabilities.changeWitness;

@@ -55,7 +55,7 @@ export const logSources = (fleet: Fleet, clusterId: string): LogSource[] =>
   }));
 
 async function readAnew(fleet: Fleet, clusterId: string, sinceMs: number, last: Read | null): Promise<Read> {
-  if (fleet.demos.isOfProxmox(clusterId))
+  if (fleet.cluster(clusterId).capabilities.lacksLogs)
     throw new Error('The Proxmox VE demo has no logs. The Activity tab lists what has happened.');
   if (last !== null && last.sinceMs <= sinceMs && performance.now() - last.doneAt < FRESH_MS) return last;
   const { members } = fleet.cluster(clusterId);

@@ -2,6 +2,7 @@
 import { GripVertical, Network, Plus, Scale, Table2 } from '@lucide/vue';
 import { computed } from 'vue';
 import Button from '../../ui/Button.vue';
+import { offersQDevice } from '../../words/qdevice-words.ts';
 import { listUnconnected, type Gesture } from './gestures.ts';
 import type { CanvasDraft } from './use-diagram.ts';
 
@@ -45,7 +46,12 @@ const hint = computed(() => {
       >Add node</Button
     >
     <button
-      v-if="isEditable && draft.ring.conf.quorum.device === null && draft.ring.nodes.length > 1"
+      v-if="
+        isEditable &&
+        draft.ring.conf.quorum.device === null &&
+        draft.ring.nodes.length > 1 &&
+        offersQDevice(draft.cluster)
+      "
       type="button"
       class="piece row-1 small-text"
       aria-label="Add QDevice"

@@ -6,6 +6,7 @@ import type { ClusterMember, ClusterView } from '../../../electron/host/api.ts';
 import type { LinkState, NodeState } from '../../diagram/parts.ts';
 import type { MenuEntry } from '../../ui/Menu.vue';
 import { disabledBecause, type MenuItem } from '../../ui/procedure-entry.ts';
+import { offersQDevice } from '../../words/qdevice-words.ts';
 import { count } from '../../words/time.ts';
 import { useProcedures } from '../membership/procedures.ts';
 import { listUnconnected, type Effect, type Gesture } from './gestures.ts';
@@ -108,7 +109,9 @@ function listEdits(parts: readonly string[], context: MenuContext): { edits: Men
     edits: [
       item('Add node', Plus, 'Shift+N', { kind: 'add-node' }),
       item('Add link', Cable, 'Shift+L', { kind: 'add-link' }),
-      ...(ring.conf.quorum.device === null ? [item('Add QDevice', Scale, 'Shift+Q', { kind: 'add-qdevice' })] : []),
+      ...(ring.conf.quorum.device === null && offersQDevice(draft.cluster)
+        ? [item('Add QDevice', Scale, 'Shift+Q', { kind: 'add-qdevice' })]
+        : []),
       ...(ring.nodes.length === 0 ? [] : [edit('Edit quorum options', ring.quorum.key)]),
     ],
   };

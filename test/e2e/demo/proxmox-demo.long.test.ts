@@ -206,7 +206,8 @@ async function visitEveryScreen(): Promise<void> {
     await link.and(page.locator('[aria-current="page"]')).waitFor();
     assert.ok(await until(isLoaded, 60_000, 100), `${page.url()} has not loaded: ${[...openCalls.values()].join()}`);
     await view.screenshot(`proxmox-demo/8-${(await link.innerText()).split(/\s/)[0]}`);
-    assert.deepEqual(await page.getByText(/does not simulate this|not responding/).allInnerTexts(), []);
+    assert.deepEqual(await page.getByText(/does not simulate this|not responding|Could not read/).allInnerTexts(), []);
+    assert.deepEqual(await page.getByRole('button', { name: /QDevice|support bundle/ }).allInnerTexts(), []);
   }
   assert.deepEqual(view.complaints, []);
 }

@@ -38,7 +38,7 @@ const withOwnHistory =
 
 export const simulatedProxmoxDriver: ClusterDriver = {
   type: 'demo',
-  traits: { ...real.traits, realMachines: false, shareFiles: false },
+  traits: { ...real.traits, realMachines: false, lacksLogs: true, shareFiles: false },
   lacksNetworkTest: true,
 
   openConf: withOwnHistory(real.openConf),

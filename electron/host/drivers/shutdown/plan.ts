@@ -157,6 +157,8 @@ export const planFrom = (facts: ShutdownFacts, request: ShutdownRequest): Proced
   steps: listSteps(facts),
   losses: [],
   tolerance: null,
-  confirmations: [{ id: 'power-off', text: `Power off ${listNames(facts.nodes)}. Powering them on needs no guest.` }],
+  confirmations: [
+    { id: 'power-off', text: `Power off ${listNames(facts.nodes)}. I can power them on while all guests are off.` },
+  ],
   passwords: [],
 });
