@@ -206,13 +206,21 @@ start_resources() {
   remove_from_cib rsc_location place
 }
 
-check_resources() {
+list_missing_resources() {
   active=$(read_resources | list_active)
-  missing=$(while read -r id node how; do
+  while read -r id node how; do
     [ "$how" = cloned ] || node='[^ ]*'
     echo "$active" | grep -q "^$id $node " || echo "$id"
-  done < "$dir/resources" | xargs)
-  [ -z "$missing" ] || { echo "Pacemaker has not started $missing."; return 1; }
+  done < "$dir/resources" | xargs
+}
+
+# A node that joins after the others have started the resources gets its instances of the clones a moment later.
+check_resources() {
+  end=$(( $(now) + 60 ))
+  while missing=$(list_missing_resources); [ -n "$missing" ]; do
+    [ "$(now)" -lt "$end" ] || { echo "Pacemaker has not started $missing."; return 1; }
+    sleep 2
+  done
 }
 
 is_armed() { limited 5 test -e /etc/pve/ha/manager_status && ! ha_file_has crm_commands arm-ha && ! ha_file_has manager_status '"disarm" *: *{'; }

@@ -183,7 +183,7 @@ wait_for_nodes() {
     lacking=$(for node in $nodes; do has_word "$online" "$node" || name_of "$node"; done | xargs)
     if [ -n "$end" ]; then
       [ -n "$lacking" ] && has_rebooted && ! have_others_begun || return 0
-      if [ "$(now)" -ge "$end" ] || [ -e "$dir/answer.skip-nodes" ]; then echo "The cluster has started without $lacking."; return 1; fi
+      if [ "$(now)" -ge "$end" ] || [ -e "$dir/answer.skip-nodes" ]; then echo "The cluster has started without $lacking."; return 0; fi
       tell "$phase nodes $lacking"
     else tell "$phase quorum${lacking:+ $lacking}"; fi
     sleep 1

@@ -297,7 +297,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
         );
         await on.answer('skip-nodes');
         const { detail } = await on.waitForView('started', ({ phase }) => phase === 'started');
-        assert.match(detail, /started without hp3/);
+        assert.match(detail, /hp3 has not reported/);
         assert.equal(detail.includes('was powered off'), rig.stubborn.isGuest, detail);
         await hp3.start();
         const listIds = (all: readonly string[]): string => all.map((place) => place.split(' ')[0]).join();

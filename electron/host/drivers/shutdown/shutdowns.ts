@@ -81,7 +81,8 @@ export class Shutdowns {
         ...member,
         trouble: null,
         ...(member.status.isOut &&
-          cluster.reportedBy !== null && {
+          cluster.reportedBy !== null &&
+          record.nodes.some(({ nodeId }) => nodeId === member.nodeId) && {
             status: { state: member.status.responds ? 'changing' : 'off', isOut: true } as const,
           }),
       })),
