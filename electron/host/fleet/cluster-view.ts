@@ -14,7 +14,7 @@ import { listConfirming, type AssessedNode, type HostEntry } from '../../../agen
 import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
 import { withoutOwnRestart } from '../../../agent/core/health/cluster/running-changes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
-import { isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
+import { entryOf, isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
@@ -58,8 +58,9 @@ export function withCheckup<State extends ClusterState>(
   checkup: CheckupState,
   diagnosis?: DiagnosisState,
 ): State {
-  // The nodes or the QDevice may have changed since an old health check.
-  const isOutdated = (found: Finding): boolean => checkup.isOld && isCausedBy(found, 'membership');
+  // The nodes or the QDevice may have changed since an old health check, and the live assessment knows better what it can see too.
+  const isOutdated = (found: Finding): boolean =>
+    checkup.isOld && (isCausedBy(found, 'membership') || entryOf(found).healthCheck === 'too');
   const { contest } = cluster.facts;
   // A forced quorum may have begun or ended since the health check.
   const stored = (checkup.last?.news ?? []).flatMap((found) =>

@@ -175,7 +175,7 @@ function adviseOn(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): st
   const advice: readonly (readonly [Obstacle['kind'], string])[] = [
     [
       'fail-count',
-      `Fix the cause of the failures, then reset the fail counts.${pointToLog(
+      `Fix the cause of the failures, then reset the fail counts. Pacemaker may then move resources back.${pointToLog(
         cluster,
         of('fail-count').map(({ resource }) => resource),
       )}`,

@@ -27,7 +27,8 @@ function listAnswers({ nodes }: Facts) {
       const { respondsAt, state: said } = pcsd.value[name] ?? {};
       const upS = host?.isLive === true ? engineAgeOf(host.observation) : null;
       // Ignore "offline" if the node has started since pcs was asked: it may really have been down then.
-      const isOutdated = said === 'offline' && upS !== null && upS < ageS + START_S;
+      // The app reads a node that has just booted only some seconds after it has joined.
+      const isOutdated = said === 'offline' && (host?.isLive === false || (upS !== null && upS < ageS + START_S));
       const times = { readMs: pcsd.atMs, sinceMs: pcsd.sinceMs };
       return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said, respondsAt, ...times };
     });
