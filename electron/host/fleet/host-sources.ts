@@ -30,6 +30,8 @@ export class HostSources {
   #observation: Observation | null = null;
   #cabling: Observation['cabling'];
   #isShellOnly = false;
+  /** The reading was made over a connection that has ended. */
+  #isReadingLeftOver = false;
   #news = '';
 
   /** The host has no agent, or one that has stopped reporting. Otherwise a reading waits for the agent's report. */
@@ -67,6 +69,7 @@ export class HostSources {
   takeReading(reading: HostReading): void {
     parseReport({ ...showObservation(reading.observation), engine: statusOf(reading.observation) });
     this.#reading = reading;
+    this.#isReadingLeftOver = false;
     this.#observation = null;
   }
 
@@ -79,6 +82,8 @@ export class HostSources {
   /** Returns the changes after which the shell should read the host again. */
   takeReport(report: NodeReport, atMs: number): readonly Change[] {
     const before = this.report;
+    // The host may have rebooted, and the new report would make the old reading look current.
+    if (this.#isReadingLeftOver) this.#reading = null;
     this.#agent = { report, atMs };
     this.#isShellOnly = false;
     this.#observation = null;
@@ -104,6 +109,10 @@ export class HostSources {
     const before = this.#news;
     this.#news = `${this.report && newsIn(this.report)} ${this.#isShellOnly} ${this.#reading && newsInObservation(this.#reading.observation)}`;
     return this.#news !== before;
+  }
+
+  endConnection(): void {
+    this.#isReadingLeftOver = true;
   }
 
   dropReport(): void {

@@ -373,6 +373,7 @@ export class RemoteHost {
     this.#options.events.connected?.();
     while (!this.#stopped && end.reason === null) await this.#serve(ssh, () => end.reason !== null);
     this.#stopWatching();
+    this.sources.endConnection();
     [this.#ssh, this.#client, this.#retrySilent] = [null, null, null];
     if (this.#stopped) return end.next;
     this.agent = { kind: 'unknown' };

@@ -119,6 +119,20 @@ test('files that were read before the agent reported a change are unknown until 
   assert.equal(valueOf(sources.observation.diskConf), FILE);
 });
 
+test('a report after a reconnection does not confirm what was read before', () => {
+  const sources = new HostSources();
+  const hasReading = (): boolean => sources.observation?.installation !== undefined;
+  sources.takeReport(reportOf(1), 0);
+  sources.takeReading(read(1, { installation: 'program\n' }));
+  sources.endConnection();
+  assert.ok(hasReading());
+  sources.takeReport(reportOf(1), 60_000);
+  assert.ok(!hasReading());
+  sources.takeReading(read(1, { installation: 'program\n' }));
+  sources.takeReport(reportOf(1), 61_000);
+  assert.ok(hasReading());
+});
+
 test('a deleted agent is one finding that offers its installation, with or without traces', () => {
   for (const installation of ['unit\n', '']) {
     const { findings, members } = view(...withoutThird(), hostOf(3, { ...UNMOUNTED, installation }, null));
