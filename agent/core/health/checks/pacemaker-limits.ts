@@ -1,6 +1,7 @@
 /** Finds the settings that keep a resource from running although no constraint bans it, and their fixes. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
+import { intervalSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import { quote } from '../../shell-word.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
@@ -33,10 +34,12 @@ export function findLimitingSetting(
   if (lacksPromotion || forecast === null) return null;
   if (lockedTo !== undefined) {
     const plain = `crm_resource --refresh --resource ${quote(cibId)} --node ${quote(lockedTo)}`;
+    const limit = cib?.options.fencing?.properties['shutdown-lock-limit'];
+    const expiry = intervalSecondsOf(limit) ? ` The lock ends by itself ${limit} after the shutdown.` : '';
     return {
       cause: `shutdown-lock reserves ${id} for ${lockedTo}, which has shut down`,
       remedy: {
-        text: `Start the cluster on ${lockedTo}, or release the lock.`,
+        text: `Start the cluster on ${lockedTo}, or release the lock.${expiry}`,
         needsAbsentNodes: true,
         steps: [clusterStep(cluster, `Release the lock of ${id}`, plain, plain)],
         confirmation: `${id} may start on another node than ${lockedTo}.`,

@@ -125,8 +125,11 @@ function describeOutage({ workloads = [] }: Finding, { health }: ShownCluster): 
       ? `The other nodes cannot take over ${listNames(ids)} until the fencing has succeeded.`
       : `${listNames(ids)} may be unavailable.`;
   if (down.every(({ fate }) => fate === 'frozen')) return `${listNames(ids)} will not start on another node.`;
-  const end = down.every(({ fate }) => fate === 'awaits-fencing') ? 'the fencing has succeeded' : 'this is fixed';
-  return `${listNames(ids)} ${agree(ids, 'stay')} down until ${end}.`;
+  // Some causes end by themselves, such as a failure-timeout or a shutdown-lock-limit.
+  const end = down.every(({ fate }) => fate === 'awaits-fencing')
+    ? 'until the fencing has succeeded'
+    : 'as long as the cause remains';
+  return `${listNames(ids)} ${agree(ids, 'stay')} down ${end}.`;
 }
 
 /** Says what the finding does to the cluster. Returns null for a finding that is only advice. */

@@ -43,7 +43,8 @@ export function explainDown({ health }: AssessedCluster, down: readonly string[]
       cause ?? lead,
     );
   const results = health.checks.find(({ id }) => id === 'workloads')?.results ?? [];
-  for (const { message, subjects } of results) if (message !== undefined) note(subjects, message);
+  for (const { answer, message, subjects } of results)
+    if (message !== undefined && answer !== 'yes') note(subjects, message);
   if (health.level === 'read-only') note(down, 'The cluster has no quorum.');
   return groupByReason(down.map((id) => ({ id, reason: reasons.get(id) ?? null })));
 }
