@@ -32,7 +32,7 @@ export interface DiagnosisPorts {
 /** What a diagnosis depends on. */
 interface Situation {
   readonly findings: readonly Finding[];
-  /** The partitions, the quorum and the last repair. After a change of these, the advice of a diagnosis may be dangerous. */
+  /** The partitions, the absent nodes that respond, the quorum and the last repair. After a change of these, the advice of a diagnosis may be dangerous. */
   readonly membership: string;
   /** One for each fault on each node or link. Empty while the cluster needs no diagnosis. */
   readonly faults: readonly string[];
@@ -136,7 +136,7 @@ export class Diagnoses {
     const ended = this.#ports.operations().filter(({ clusterId, guests }) => clusterId === id && guests === undefined);
     const lastEnd = (some: typeof ended): number => Math.max(0, ...some.map(({ endedMs }) => endedMs ?? 0));
     const membership = JSON.stringify([
-      facts.nodes.map(({ name, state }) => [name, state === 'absent']),
+      facts.nodes.map(({ name, state, status }) => [name, state === 'absent', state === 'absent' && status.responds]),
       [facts.quorum.quorate, facts.contest, islands.length],
       lastEnd(ended.filter(({ kind }) => kind === 'repair')),
     ]);

@@ -106,7 +106,10 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
         node: node.name,
         text: `"systemctl is-enabled ${unit}" prints ${bootOf(node, unit)}.`,
       })),
-      remedy: { text: 'Enabling a service does not start or restart it.', steps: listEnableSteps(node, units) },
+      remedy: {
+        text: 'Enable the services at boot. This does not start or restart them.',
+        steps: listEnableSteps(node, units),
+      },
     });
   });
 }

@@ -94,12 +94,14 @@ function listNotes({ hasQDevice, kind, nodes, running }: ShutdownFacts, { killAf
     killAfterS === null
       ? 'If a guest does not stop, the nodes wait for your decision.'
       : `A guest that has not stopped after ${killAfterS} s is powered off.`;
+  const ofGuests = `The nodes shut down ${counted(running.length, 'guest')} in reverse startup order. ${limit} `;
+  const ofResources = `Pacemaker stops ${kind === 'pacemaker' ? counted(resources.length, 'resource') : 'the HA services'} in the order of its constraints. If a stop fails, the nodes wait for you. `;
   const stopping =
     kind === 'pacemaker'
-      ? `Pacemaker stops ${counted(resources.length, 'resource')} in the order of its constraints. If a stop fails, the nodes wait for you. Anything that Pacemaker does not manage ends with its node.`
-      : `The nodes shut down ${counted(running.length, 'guest')} in reverse startup order. ${limit}`;
+      ? `${ofResources}Anything that Pacemaker does not manage ends with its node. `
+      : `${running.length > 0 ? ofGuests : ''}${resources.length > 0 ? ofResources : ''}`;
   return [
-    `${stopping} The nodes then power off, even if this app has lost its connection.`,
+    `${stopping}The nodes then power off, even if this app has lost its connection.`,
     `At their next boot, the nodes start what was running and resume HA, even if nobody opens this app. Once they have quorum, they wait up to ${WAIT_MINUTES} minutes for missing nodes, and as long for storage.`,
     `Switch off ${hasQDevice ? 'the QDevice, ' : ''}external storage and switches after the nodes, and switch them on first.`,
   ];
