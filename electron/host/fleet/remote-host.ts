@@ -382,9 +382,8 @@ export class RemoteHost {
   }
 
   #noteLoss(reason: string): void {
-    const now = Date.now();
     // A silence is noticed some seconds after it began.
-    const sinceMs = now - this.heardMs < GIVES_UP_MS ? this.heardMs : now;
+    const sinceMs = Date.now() - this.heardMs < GIVES_UP_MS ? this.heardMs : Date.now();
     this.#setConnection({ kind: 'unreachable', reason, sinceMs });
     this.#options.events.logged('warning', `Connection lost. ${reason}`);
   }
