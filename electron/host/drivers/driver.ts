@@ -26,7 +26,6 @@ import type { RollingEdge } from '../rolling/app-led.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
 import type { Terminal } from '../ssh/terminal.ts';
 import type { AdoptedHistory } from '../task-log/adopted-history.ts';
-import type { ProxmoxDisarming } from './adopted/active-ha.ts';
 
 export interface DriverContext {
   readonly fleet: Fleet;
@@ -146,7 +145,7 @@ export interface Features {
     /** node-scripts/shutdown.sh chooses its tools by it. */
     readonly kind: 'agent' | 'pacemaker' | 'proxmox';
     /** How HA of Proxmox VE is disarmed, or null without HA. The error says why it cannot be. */
-    readonly planDisarm?: Method<[], Promise<Result<ProxmoxDisarming | null, string>>>;
+    readonly planDisarm?: Method<[], Promise<Result<'proxmox' | 'proxmox-services' | null, string>>>;
   };
 
   /** Failure drills are the same on every type that has them. */
