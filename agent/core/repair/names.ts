@@ -107,8 +107,11 @@ getent ahosts "$name" | cut -d ' ' -f 1 | grep -qxF "$address" || { echo "$name 
 export function planNames(fixes: readonly NameFix[], backupDirectory: string): Findings & { readonly steps: Step[] } {
   const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;
   const members = [...new Set(fixes.map(({ member }) => member))];
+  const details = fixes.map(
+    ({ address, hostname, member }) => `/etc/hosts on ${member.name} must map ${hostname} to ${address}.`,
+  );
   return {
-    causes: correctionOn('name-resolution', members, 'Correct /etc/hosts on'),
+    causes: correctionOn('name-resolution', members, 'Correct /etc/hosts on', details),
     confirmations: fixes.map((fix) => ({
       id: `hosts:${fix.member.name}:${fix.hostname}`,
       text: `Add ${lineOf(fix)} to /etc/hosts on ${fix.member.name}, and remove ${fix.hostname} from its other lines.`,

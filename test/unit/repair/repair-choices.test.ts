@@ -228,6 +228,7 @@ test('a name that resolves wrongly on one node gets a line in its /etc/hosts, an
     const plan = misresolving(found);
     assert.deepEqual(changesOf(plan), ['n3 fix-hosts', 'n3 start corosync', 'n3 start pacemaker']);
     assert.deepEqual(kindsOf(plan), ['name-resolution']);
+    assert.deepEqual(plan.causes[0]?.details, ['/etc/hosts on n3 must map ring2 to 192.0.2.2.']);
     assert.match(plan.confirmations[0]?.text ?? '', /^Add "192\.0\.2\.2 ring2" to \/etc\/hosts on n3/);
   }
 });
