@@ -45,7 +45,7 @@ function findings(facts: StopFacts): readonly StopFinding[] {
   const self = nodes.find((one) => one.nodeId === nodeId);
   if (self === undefined || self.state === 'absent') {
     const name = self?.name ?? `node ${nodeId}`;
-    const away = fact('away', `${name} is already offline.`);
+    const away = fact('away', `${name} is offline already.`);
     return [...killedGuests(facts, name), away, ...workFindings(facts, name)];
   }
   const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts);

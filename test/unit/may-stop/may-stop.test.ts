@@ -117,7 +117,7 @@ describe('may a node stop', () => {
       'yes: it is away already',
       { away: [1] },
       `Yes.
-  pve1 is already offline.
+  pve1 is offline already.
 `,
     ],
     [
