@@ -26,11 +26,9 @@ function readStatus({ health }: ClusterView, cut: Cut): Claim {
   const { checks, headline, isSound, label, level } = health;
   const has = (wanted: Answer): boolean => checks.some(({ answer }) => answer === wanted);
   const isOpen = level !== 'good' && has('unknown') && !has('no');
-  const results = checks.find(({ id }) => id === 'recovery')?.results ?? [];
-  const unprotected = results.flatMap(({ answer, subjects }) => (answer === 'off' ? subjects : []));
   return {
     source: 'status',
-    subject: { kind: 'sound', wasFlawed: cut.state !== WHOLE || cut.flaws.length > 0, unprotected },
+    subject: { kind: 'sound', wasFlawed: cut.state !== WHOLE || cut.flaws.length > 0 },
     said: isOpen ? 'unknown' : sayIf(level === 'good' || (isSound && !has('no'))),
     words: `${label}. ${headline}`,
   };
