@@ -8,7 +8,7 @@ import Button from '../ui/Button.vue';
 /** The design advice on a corosync.conf, each with its remedy. */
 defineProps<{
   advice: readonly Advice[];
-  /** A remedy without an action gets no button. */
+  /** The click handlers of the buttons. A button whose handler is missing is not shown. */
   actions: Readonly<Partial<Record<Advice['actions'][number], () => void>>>;
 }>();
 const emit = defineEmits<{ reveal: [line: number]; fix: [advice: Advice] }>();

@@ -83,6 +83,6 @@ export const qdeviceCluster = ({ host, report }: HostView, clusters: readonly Cl
     return witness !== undefined && names.includes(witness.host);
   })?.name ?? null;
 
-/** A real cluster that cannot set one up says which command can. A demo has nothing to say, and null stands for a file. */
+/** Only a demo without a QDevice hides the button. On a real cluster it names the command to use, and null is an open file. */
 export const offersQDevice = (cluster: ClusterView | null): boolean =>
   cluster?.simulated !== true || cluster.capabilities.changeWitness;

@@ -148,7 +148,7 @@ export interface Features {
     readonly planDisarm?: Method<[], Promise<Result<'proxmox' | 'proxmox-services' | null, string>>>;
   };
 
-  /** Failure drills are the same on every type that has them. */
+  /** This type of cluster offers failure drills. All types share the code in electron/host/drill, so there are no methods. */
   readonly drill: true;
 
   readonly firewall: {

@@ -51,7 +51,7 @@ export async function checkCluster(
 async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Promise<void> {
   const { members } = fleet.cluster(clusterId);
   const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
-  // The reading says which fence devices there are, so an older one is renewed first.
+  // The login test takes its list of fence devices from the host's last inspection, so inspect the host again first.
   const measurements = watchers.flatMap((watcher) =>
     isFresh
       ? [watcher.inspectRest(), watcher.testFenceDevices(true)]

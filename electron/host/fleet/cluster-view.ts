@@ -58,7 +58,8 @@ export function withCheckup<State extends ClusterState>(
   checkup: CheckupState,
   diagnosis?: DiagnosisState,
 ): State {
-  // The nodes or the QDevice may have changed since an old health check, and the live assessment knows better what it can see too.
+  // Drop two kinds of findings from an old health check: those about nodes or the QDevice, which may have changed since, and those
+  // that the live assessment also checks.
   const isOutdated = (found: Finding): boolean =>
     checkup.isOld && (isCausedBy(found, 'membership') || entryOf(found).healthCheck === 'too');
   const { contest } = cluster.facts;

@@ -30,7 +30,7 @@ export class HostSources {
   #observation: Observation | null = null;
   #cabling: Observation['cabling'];
   #isShellOnly = false;
-  /** The reading was made over a connection that has ended. */
+  /** The SSH connection has ended since `#reading` was collected, so the host may have rebooted. */
   #isReadingLeftOver = false;
   #news = '';
 

@@ -1,4 +1,4 @@
-/** Proxmox VE with HA and the shutdown policy "migrate", with which a plain poweroff of all nodes hangs. */
+/** Builds a Proxmox VE cluster with HA for the shutdown tests. Its shutdown policy is "migrate", so a plain poweroff would hang. */
 import assert from 'node:assert/strict';
 import type { Host } from '../lab/host.ts';
 import { PveCluster } from '../proxmox/pve-cluster.ts';

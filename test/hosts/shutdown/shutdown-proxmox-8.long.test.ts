@@ -1,4 +1,4 @@
-/** Shuts down and starts Proxmox VE 8, whose HA cannot be disarmed. */
+/** Tests the cluster shutdown and start on Proxmox VE 8. It lacks disarm-ha, so the job sets the HA resources to "ignored". */
 import { openProxmox } from './proxmox-rig.ts';
 import { describeShutdown } from './rounds.ts';
 

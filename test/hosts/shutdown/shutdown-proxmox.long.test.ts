@@ -1,4 +1,4 @@
-/** Shuts down and starts Proxmox VE 9, whose HA can be disarmed. */
+/** Tests the cluster shutdown and start on Proxmox VE 9, where the job uses "ha-manager crm-command disarm-ha". */
 import { openProxmox } from './proxmox-rig.ts';
 import { describeShutdown } from './rounds.ts';
 

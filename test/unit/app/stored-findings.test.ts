@@ -1,4 +1,4 @@
-/** The findings of the last health check in the status, after the cluster has changed. */
+/** Tests which findings of the last health check the status still shows after the cluster has changed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';

@@ -402,7 +402,8 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
       const isHeld = cluster.isOurs && root === workload && !workload.isManaged && !status.isPaused;
       const off = { ...diagnosis, workload, ...(isHeld && { reason: { kind: 'unmanaged' } as const }) };
       switchedOff.push(off);
-      // Pacemaker forgets what a fenced node has run, so it cannot tell a stop by hand from a stop with that node.
+      // Pacemaker erases the resource history of a fenced node. An unmanaged resource that died with that node then looks
+      // the same as one that an administrator has stopped.
       if (reason.kind === 'unmanaged' && !isHeld && fenced.length > 0)
         return say('unknown', `${describeOff(off)} ${root.id} may have stopped when ${listed(fenced)} failed.`);
       return say('off', describeOff(off));

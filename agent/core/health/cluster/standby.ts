@@ -1,7 +1,10 @@
-/** Our agent keeps its own record of a standby, but somebody may begin or end one with a tool of Pacemaker. Pacemaker is right. Pure. */
+/** Our agent keeps its own record of a standby, but somebody may begin or end one with a tool of Pacemaker. Pacemaker then decides. Pure. */
 import type { NodeStandby, PacemakerStatus } from '../observation/observation.ts';
 
-/** `isChanging`: a rolling run records the standby before it drains the node, so the two differ during a change. */
+/**
+ * Returns the nodes in standby. While a change is running (`isChanging`), only the agent's record counts, because a rolling update
+ * writes that record before it sets the standby in Pacemaker.
+ */
 export function reconcileStandby(
   recorded: readonly NodeStandby[],
   status: PacemakerStatus | null,

@@ -125,7 +125,7 @@ function describeOutage({ workloads = [] }: Finding, { health }: ShownCluster): 
       ? `The other nodes cannot take over ${listNames(ids)} until the fencing has succeeded.`
       : `${listNames(ids)} may be unavailable.`;
   if (down.every(({ fate }) => fate === 'frozen')) return `${listNames(ids)} will not start on another node.`;
-  // Some causes end by themselves, such as a failure-timeout or a shutdown-lock-limit.
+  // Do not say that a fix is needed: Pacemaker restarts a resource by itself when a failure-timeout or shutdown-lock-limit expires.
   const end = down.every(({ fate }) => fate === 'awaits-fencing')
     ? 'until the fencing has succeeded'
     : 'as long as the cause remains';
