@@ -308,7 +308,9 @@ function explainDelay({ status, workloads }: PacemakerCluster): { cause: string;
 
 /** A start that hangs, or that Pacemaker never carries out, is an outage like any other. */
 function findDelayedStarts(cluster: PacemakerCluster, starting: readonly Workload[]): Finding[] {
-  if (starting.length === 0 || cluster.unchangedMs < DELAY_MS || cluster.isOurs) return [];
+  // The guests of our agent may take minutes to start or migrate, and their tasks report that.
+  const isExpected = cluster.isOurs && cluster.workloads.some(isChanging);
+  if (starting.length === 0 || cluster.unchangedMs < DELAY_MS || isExpected) return [];
   const subjects = idsOf(starting);
   const summary = `${describeDown(subjects)} yet`;
   const { cause, text } = explainDelay(cluster);
