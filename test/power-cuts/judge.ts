@@ -12,8 +12,11 @@ export type Subject =
   | { readonly kind: 'no-reset' }
   /** Quorum remains, no other node is reset, and every workload runs afterwards. */
   | { readonly kind: 'all-run' }
-  /** The same, and no workload runs twice. `wasFlawed`: the state had a fault, so a "no" is right whatever happens. */
-  | { readonly kind: 'sound'; readonly wasFlawed: boolean }
+  /**
+   * The same, and no workload runs twice. `wasFlawed`: the state had a fault, so a "no" is right whatever happens.
+   * `announced`: the status itself says that these workloads cannot fail over.
+   */
+  | { readonly kind: 'sound'; readonly wasFlawed: boolean; readonly announced?: readonly string[] }
   /** It runs afterwards, on one of the nodes `on` if they are given. */
   | { readonly kind: 'runs'; readonly name: string; readonly on?: readonly string[] }
   | { readonly kind: 'uninterrupted'; readonly name: string };
@@ -55,8 +58,13 @@ export const listDoubleStarts = (runs: readonly Run[], cutMs: number): string[] 
 function listBreaches(subject: Subject, truth: Truth): string[] {
   if (subject.kind === 'quorum') return truth.isQuorate ? [] : ['quorum was lost'];
   if (subject.kind === 'no-reset') return truth.resets.map((node) => `${node} was reset`);
-  if (subject.kind === 'sound')
-    return [...listBreaches({ kind: 'all-run' }, truth), ...truth.doubleStarts.map((id) => `${id} ran twice`)];
+  if (subject.kind === 'sound') {
+    const fates = new Map([...truth.fates].filter(([name]) => !subject.announced?.includes(name)));
+    return [
+      ...listBreaches({ kind: 'all-run' }, { ...truth, fates }),
+      ...truth.doubleStarts.map((id) => `${id} ran twice`),
+    ];
+  }
   if (subject.kind === 'all-run') {
     const each = [...truth.fates.keys()].map((name): Subject => ({ kind: 'runs', name }));
     return [{ kind: 'quorum' } as const, { kind: 'no-reset' } as const, ...each].flatMap((part) =>

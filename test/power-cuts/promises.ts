@@ -25,10 +25,15 @@ const sayIf = (isYes: boolean): Said => (isYes ? 'yes' : 'no');
 function readStatus({ health }: ClusterView, cut: Cut): Claim {
   const { checks, headline, isSound, label, level } = health;
   const has = (wanted: Answer): boolean => checks.some(({ answer }) => answer === wanted);
+  const [, names = ''] = /([^.]+) cannot fail over\.$/.exec(headline) ?? [];
   const isOpen = level !== 'good' && has('unknown') && !has('no');
   return {
     source: 'status',
-    subject: { kind: 'sound', wasFlawed: cut.state !== WHOLE || cut.flaws.length > 0 },
+    subject: {
+      kind: 'sound',
+      wasFlawed: cut.state !== WHOLE || cut.flaws.length > 0,
+      announced: names.trim().split(/, | and /),
+    },
     said: isOpen ? 'unknown' : sayIf(level === 'good' || (isSound && !has('no'))),
     words: `${label}. ${headline}`,
   };

@@ -11,7 +11,7 @@ import { withEntry, entryOf, isInHeadline } from './faults/catalogue.ts';
 import { HARMS, withEffects, worstFirst, type CheckId, type Finding } from './finding.ts';
 import { findReset, isDown, listOutages, type Outage, type Reset } from './harms.ts';
 import { composeAlarm, describeAlarm, type Alarm } from './presenter/alarm.ts';
-import { rateStatus } from './presenter/label.ts';
+import { describeUnprotected, rateStatus } from './presenter/label.ts';
 
 export interface Verdict extends Pick<Membership, 'label' | 'level' | 'survives'> {
   readonly checks: readonly Check[];
@@ -71,7 +71,12 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
       : composeAlarm({ facts, membership, causes, outages, reset });
   // They are no fault, but the administrator may not know what else a switch has stopped. An outage is more urgent.
   const sideEffects = causes.filter(({ fault }) => fault === 'dependency-off' && outages.length === 0 && !willReset);
-  const sentences = [...alarm, ...sideEffects.slice(0, 2).map(({ lead }) => lead)];
+  const unprotected = status.isSound ? describeUnprotected(causes) : null;
+  const sentences = [
+    ...alarm,
+    ...sideEffects.slice(0, 2).map(({ lead }) => lead),
+    ...(unprotected ? [unprotected] : []),
+  ];
   return {
     ...status,
     survives: status.level === 'split-brain' ? 0 : membership.survives,

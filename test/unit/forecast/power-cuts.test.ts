@@ -41,6 +41,8 @@ test('a promise is graded by the run log', () => {
   const sound = { kind: 'sound', wasFlawed: false } as const;
   const unharmed = { fates: new Map([...fates].filter(([id]) => id !== 'lost')) };
   assert.equal(grade('yes', sound), 'false yes');
+  assert.equal(grade('yes', { ...sound, announced: ['lost'] }), 'right');
+  assert.equal(grade('yes', { ...sound, announced: ['moved'] }), 'false yes');
   assert.equal(grade('yes', sound, unharmed), 'right');
   assert.equal(grade('yes', sound, { ...unharmed, doubleStarts: listDoubleStarts(runs, 15) }), 'false yes');
   assert.equal(grade('no', sound, unharmed), 'false no');

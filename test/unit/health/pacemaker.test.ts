@@ -106,7 +106,7 @@ test('what an administrator has switched off is a note at most', () => {
     'info dependency-off: batch-job is stopped, because it depends on batch-fs, which is disabled.',
     'info dependency-off: report is stopped, because it depends on old, which is disabled.',
   ]);
-  assert.match(cluster.verdict.headline, /report is stopped, because it depends on old/);
+  assert.match(cluster.verdict.headline, /report is stopped, because it depends on old.* legacy cannot fail over\.$/);
   assert.deepEqual(describeTopology(cluster).off, [
     { ids: ['batch-job'], reason: 'Depends on batch-fs, which is disabled.' },
     { ids: ['report'], reason: 'Depends on old, which is disabled.' },
@@ -151,28 +151,45 @@ test('without an answer of the scheduler, recovery is unknown and raises no alar
   );
 });
 
+/** What the check says about the resource `app` when these answers have not changed for `ms`. */
+function describeAppAfter(texts: Readonly<Record<string, string>>, ms: number, hasAgent = false): string {
+  const answers = Object.fromEntries(
+    Object.entries({ ...texts, running: 'corosync\npacemakerd\n' }).map(([name, text]) => [name, said(text)]),
+  );
+  const hosts = NAMES.map((id) => {
+    const { observation } = facts(id, answers, facts(id, answers), ms);
+    const agent = hasAgent ? ({ state: 'unreadable', reason: 'timeout', atMs: 0 } as const) : observation.agent;
+    return { id, isLive: true, observation: { ...observation, agent } };
+  });
+  return answerOf(assessCluster({ hosts }) ?? assert.fail(), 'workloads', 'app');
+}
+
 test('a start that hangs is not called running, and is a finding after a minute', () => {
   const { monitor = '', ...others } = load('deliberately-off');
-  const hanging = monitor.replace(/(<resource id="app" [^>]*)role="Started"/, '$1role="Starting"');
-  const answers = Object.fromEntries(
-    Object.entries({ ...others, running: 'corosync\npacemakerd\n', monitor: hanging }).map(([name, text]) => [
-      name,
-      said(text),
-    ]),
-  );
-  const assessAfter = (ms: number) => {
-    const hosts = NAMES.map((id) => ({
-      id,
-      isLive: true,
-      observation: facts(id, answers, facts(id, answers), ms).observation,
-    }));
-    return assessCluster({ hosts }) ?? assert.fail();
+  const hanging = {
+    ...others,
+    monitor: monitor.replace(/(<resource id="app" [^>]*)role="Started"/, '$1role="Starting"'),
   };
-  assert.match(answerOf(assessAfter(30_000), 'workloads', 'app'), /^unknown: Pacemaker is starting it on db\d\.$/);
+  assert.match(describeAppAfter(hanging, 30_000), /^unknown: Pacemaker is starting it on db\d\.$/);
   assert.match(
-    answerOf(assessAfter(60_000), 'workloads', 'app'),
+    describeAppAfter(hanging, 60_000),
     /^no: app is not running yet: app has been starting on db\d for more/,
   );
+  assert.match(describeAppAfter(hanging, 60_000, true), /^unknown: /);
+});
+
+test('a start that Pacemaker never begins is a finding after a minute, also with our agent', () => {
+  const { monitor = '', scheduler = '', ...others } = load('deliberately-off');
+  const planned = {
+    ...others,
+    monitor: monitor.replace(
+      /(<resource id="app" [^>]*)role="Started" active="true"[^]*?<\/resource>/,
+      '$1role="Stopped" active="false" managed="true" nodes_running_on="0"/>',
+    ),
+    scheduler: scheduler.replace('= next\n', '$&  * Start      app        (   db2 )\n'),
+  };
+  for (const hasAgent of [false, true])
+    assert.match(describeAppAfter(planned, 60_000, hasAgent), /^no: app is not running yet: Pacemaker plans the start/);
 });
 
 test('Pacemaker that is disabled at boot is off on all nodes, and a fault on some', () => {

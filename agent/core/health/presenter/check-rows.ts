@@ -3,6 +3,7 @@ import { counted } from '../../counted.ts';
 import type { Check } from '../checks/answers.ts';
 import { isUnused } from '../checks/unverified.ts';
 import { CHECK_TITLES, type CheckId } from '../finding.ts';
+import { describeUnprotected } from './label.ts';
 import { listNames, nameGuests } from './names.ts';
 import type { Problem } from './problems.ts';
 import type { ShownCluster } from './shown.ts';
@@ -71,6 +72,14 @@ function describeTolerance({ facts, health }: ShownCluster): string | null {
   return `Quorum tolerates ${failures}.`;
 }
 
+/** What a check without a fault does not cover. */
+function describeLimit(id: CheckId, problems: readonly Problem[], cluster: ShownCluster): string | null {
+  const notes = problems.map(({ finding }) => finding);
+  if (id === 'quorum') return describeTolerance(cluster);
+  if (id === 'recovery') return describeUnprotected(notes);
+  return notes.find(({ fault }) => fault === 'dependency-off')?.lead ?? null;
+}
+
 /** The checks know only the guests that HA manages or that a node reports. A node that is silent or out reports none. */
 function listUnseenGuests({ facts, guests = [], workloads = [] }: ShownCluster): string[] {
   const placed = new Set(workloads.map(({ id }) => id));
@@ -120,9 +129,7 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
           ? `Same cause as in ${CHECK_TITLES[homeOf(faults[0])]}.`
           : state === 'unknown'
             ? doubt && nameGuests(doubt, cluster.guests ?? [])
-            : id === 'quorum'
-              ? describeTolerance(cluster)
-              : (problems.find(({ finding }) => finding.fault === 'dependency-off')?.finding.lead ?? null);
+            : describeLimit(id, problems, cluster);
     const times = [...check.results.map(({ measuredMs }) => measuredMs), cluster.asOfMs].flatMap((ms) => ms ?? []);
     const measuredMs = state === 'passed' && times.length > 0 ? Math.min(...times) : null;
     return {

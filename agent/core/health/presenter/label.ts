@@ -2,6 +2,7 @@
 import { counted } from '../../counted.ts';
 import { isWorse, type Level, type Membership } from '../checks/membership.ts';
 import { CHECK_TITLES, type CheckId, type Finding } from '../finding.ts';
+import { listNames } from './names.ts';
 
 const LABELS: Readonly<Record<CheckId, string>> = {
   quorum: 'Membership problem',
@@ -72,6 +73,14 @@ export function rateStatus(rated: Rated): Status {
   // Scripts read the level "good" as "no fault was found", so a missing answer does not change it.
   const reservation = `Not verified: ${unverified.map((id) => CHECK_TITLES[id]).join(', ')}.`;
   return { level: 'good', label: 'Partly verified', isSound: true, reservation };
+}
+
+/** Names the resources that the administrator has pinned or unmanaged. That is no fault, but "Healthy" must not promise their failover. */
+export function describeUnprotected(causes: readonly Finding[]): string | null {
+  const ids = causes
+    .filter(({ check, impact }) => check === 'recovery' && impact === 'off')
+    .flatMap(({ workloads = [] }) => workloads.flatMap(({ fate, id }) => (fate === 'unprotected' ? id : [])));
+  return ids.length === 0 ? null : `${listNames([...new Set(ids)], 6)} cannot fail over.`;
 }
 
 /** Returns the color of the status. It is `quiet` if no fault was found but a check has no answer. */
