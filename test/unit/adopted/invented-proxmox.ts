@@ -1,4 +1,5 @@
 /** Three nodes of Proxmox VE that answer the questions of a plan from a short description. All guests run on pve1. */
+import { predictDrain } from '../../../agent/core/health/forecast/proxmox.ts';
 import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { readStartNeeds } from '../../../agent/core/guests/start-needs.ts';
 import { makePlan } from '../../../agent/core/rolling/lead.ts';
@@ -108,7 +109,7 @@ export class InventedProxmox {
 
   async #ask(question: Question): Promise<InquiryReply> {
     const { look } = this;
-    if (question.kind === 'forecast') return ok(facts.forecastOf(look.state, question.node));
+    if (question.kind === 'forecast') return ok({ choices: predictDrain(look.state.ha, question.node), effects: [] });
     const guest = look.state.guests.find(({ vmid }) => 'vmid' in question && vmid === question.vmid);
     if (guest === undefined) return observerOf(this.#world).ask(question);
     const why = await (question.kind === 'migration'

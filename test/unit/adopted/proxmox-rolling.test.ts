@@ -1,6 +1,7 @@
 /** Tests the facts of a rolling update on Proxmox VE. The states of HA were recorded from its real manager. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { predictDrain } from '../../../agent/core/health/forecast/proxmox.ts';
 import type { SeenNode } from '../../../agent/core/rolling/facts.ts';
 import * as checks from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';
@@ -91,7 +92,7 @@ test('HA itself moves a guest whose migration it would undo, and a strict rule k
   assert.deepEqual([seen.ha?.isRuled, seen.ha?.prefers], [true, seen.node]);
   const { look } = lookAt('maintenance-strict', '');
   const tied = look.state.ha.rules.find(({ kind }) => kind === 'only') ?? assert.fail('the play has no strict rule');
-  const { choices } = facts.forecastOf(look.state, tied.nodes[0]?.name ?? '');
+  const choices = predictDrain(look.state.ha, tied.nodes[0]?.name ?? '');
   assert.deepEqual(
     choices.flatMap(({ nodes, resources }) => (nodes.length === 0 ? resources : [])),
     tied.sids,

@@ -1,6 +1,6 @@
 /** The forecast for the HA guests of Proxmox VE. Pure. */
 import { predictService } from '../cluster/ha-recovery.ts';
-import type { PlacedService } from '../cluster/ha-placement.ts';
+import { mayChoose, withPartners, type HaPlacement, type PlacedService } from '../cluster/ha-placement.ts';
 import type { Effect, NodeLoss } from './effects.ts';
 
 type Scene = Parameters<typeof predictService>[0] & {
@@ -38,4 +38,12 @@ export function predictGuests(ha: Scene, loss: NodeLoss): { guests: GuestPredict
       ? 'HA is disarmed, so no watchdog resets the remaining nodes.'
       : 'HA recovers no guest without quorum.',
   };
+}
+
+/** Where HA migrates the guests of a node in maintenance mode. It chooses among equal nodes by its own score, so all of them are named. */
+export function predictDrain(ha: HaPlacement, node: string): { resources: string[]; nodes: string[] }[] {
+  const drained = { ...ha, nodes: ha.nodes.map((one) => (one.name === node ? { ...one, state: 'standby' } : one)) };
+  return ha.services
+    .filter((service) => service.node === node && !service.isIgnored)
+    .map((service) => ({ resources: [...withPartners(ha, service.sid)].sort(), nodes: mayChoose(drained, service) }));
 }

@@ -1,17 +1,11 @@
 /** Reads the nodes and guests of Proxmox VE for a rolling update or reboot. Pure. */
-import {
-  mayChoose,
-  rulesOf,
-  whyNotMigrated,
-  withPartners,
-} from '../../../../agent/core/health/cluster/ha-placement.ts';
+import { rulesOf, whyNotMigrated } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/tool-output/proxmox-guests.ts';
 import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { isOn, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
 import { textOf, type Question } from '../../../../agent/core/tool-output/sections.ts';
 import { ok } from '../../../../agent/core/result.ts';
 import type { SeenCluster, SeenGuest, SeenNode } from '../../../../agent/core/rolling/facts.ts';
-import type { StandbyForecast } from '../../../../agent/core/rolling/ha-forecast.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { NodeLook } from '../adopted/rolling/node-scripts.ts';
@@ -185,16 +179,4 @@ export function workloadsIn(look: ProxmoxLook): Pick<SeenCluster, 'guests' | 'ha
     guests: look.state.guests.map((guest) => guestOf(look, guest)),
     ha: resources.length === 0 ? null : ok({ isPaused, nodes, resources: busy, rebalances: rebalances(look) }),
   };
-}
-
-/** Among nodes of equal priority the manager chooses by its own score, so the forecast names them all. */
-export function forecastOf({ ha }: ProxmoxState, node: string): StandbyForecast {
-  const nodes = ha.nodes.map((one) => (one.name === node ? { ...one, state: 'standby' as const } : one));
-  const choices = ha.services
-    .filter((service) => service.node === node && !service.isIgnored)
-    .map((service) => ({
-      resources: [...withPartners(ha, service.sid)].sort(),
-      nodes: mayChoose({ ...ha, nodes }, service),
-    }));
-  return { choices, effects: [] };
 }

@@ -1,4 +1,5 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
+import { predictDrain } from '../../../../agent/core/health/forecast/proxmox.ts';
 import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/tool-output/proxmox-guests.ts';
 import { err, ok } from '../../../../agent/core/result.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
@@ -14,8 +15,7 @@ import { conntrackOption, proxmoxCommand, reasonIn, shutdownSeconds, type Proxmo
 import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import { whyNoMigration, whyNoStart, type AskNode } from './rolling-checks.ts';
-import { confIn, forecastOf, proxmoxQuestions } from './rolling-facts.ts';
-import { readProxmoxNode, workloadsIn, type ProxmoxLook } from './rolling-facts.ts';
+import { confIn, proxmoxQuestions, readProxmoxNode, workloadsIn, type ProxmoxLook } from './rolling-facts.ts';
 import { requestProxmoxStandby } from './standby.ts';
 
 /** A guest without a time of its own gets that of a node's shutdown (stopall in PVE/API2/Nodes.pm of pve-manager). */
@@ -83,7 +83,7 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
 
     ask: async (question) => {
       const look = lastLook();
-      if (question.kind === 'forecast') return ok(forecastOf(look.state, question.node));
+      if (question.kind === 'forecast') return ok({ choices: predictDrain(look.state.ha, question.node), effects: [] });
       const { vmid } = question;
       const guest = look.state.guests.find((one) => one.vmid === vmid);
       if (guest === undefined) return err(`Guest ${vmid} no longer exists.`);
