@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { formatTargets, type Effect } from '../health/forecast/effects.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
-import { reportBlockedStops, reportKilledGuests, reportKilledResources } from './killed.ts';
+import { reportBlockedStops, reportFencing, reportKilledGuests, reportKilledResources } from './killed.ts';
 import { reportMigrations } from './migrations.ts';
 import { costs, fact, type StopFinding } from './reasons.ts';
 import { spread } from './spread.ts';
@@ -65,6 +65,7 @@ function killedResources(pacemaker: StopFacts['pacemaker'], node: string): StopF
   const effects = typeof pacemaker === 'string' ? [] : (pacemaker ?? []);
   const listIds = (wanted: Effect['unmanaged']): string[] =>
     effects.flatMap(({ name, unmanaged }) => (unmanaged === wanted ? name : []));
+  if (listIds('fenced').length > 0) return [reportFencing(listIds('fenced'), node)];
   const ids = listIds('killed');
   const blocked = listIds('blocked');
   if (blocked.length > 0) return [reportBlockedStops(blocked, [...ids, ...listIds('stopped')], node)];

@@ -2,6 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import type { KilledGuests } from '../health/cluster/killed-guests.ts';
+import { quote } from '../shell-word.ts';
 import { prevents, type StopFinding } from './reasons.ts';
 
 function explain(cause: KilledGuests['cause'], node: string): { readonly why: string; readonly fix: string } {
@@ -53,6 +54,14 @@ export const reportBlockedStops = (
     'the shutdown would hang',
     `Pacemaker must stop ${listed(blocked)} before it leaves ${node}, and waits for ${listed(unmanaged)}, which it does not manage.`,
     `Manage ${listed(unmanaged)} again first.`,
+  );
+
+export const reportFencing = (ids: readonly string[], node: string): StopFinding =>
+  prevents(
+    'killed',
+    `Pacemaker would fence ${node}`,
+    `The maintenance mode of ${node} has the lifetime "reboot", so it ends when the node leaves. Pacemaker then fences ${node}, because it has not stopped ${listed(ids)}.`,
+    `End the maintenance mode first: "crm_attribute --node ${quote(node)} --name maintenance --lifetime reboot --delete".`,
   );
 
 export function reportKilledResources(ids: readonly string[], node: string): StopFinding {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { until } from '../../../agent/os/wait.ts';
 import { appOn } from '../app-on-host.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
@@ -11,7 +12,7 @@ import { LOG_RESOURCES } from '../resource-log.ts';
 import { waitForStopAnswer, waitForWorkloads } from './app-answers.ts';
 
 test(
-  'a reboot in maintenance mode is not called safe, and skips the stop action',
+  'a reboot in maintenance mode is not called safe: it skips the stop action, or ends in a fencing',
   { skip: whyNoHosts() },
   async (t) => {
     const cluster = await PcsCluster.up();
@@ -41,5 +42,13 @@ test(
     await hp1.run('pcs property set maintenance-mode=false');
     await waitForWorkloads(app, /^yes/);
     await waitForStopAnswer(app, node, /^Yes/);
+
+    const begin = `crm_attribute --node ${name} --name maintenance --lifetime reboot --update true`;
+    await hp1.run(`crm_resource --wait; ${begin}`);
+    const refusal = await waitForStopAnswer(app, node, new RegExp(`^No: Pacemaker would fence ${name}\\.`));
+    await hp1.run(/"(crm_attribute .*?)"/.exec(refusal)?.[1] ?? assert.fail(refusal));
+    await waitForStopAnswer(app, node, /^Yes/);
+    await node.run(`${begin}; crm_resource --wait; systemctl --no-block poweroff`);
+    assert.ok(await until(() => cluster.power.fenced.includes(name), 90_000, 500), 'the forecast was a fencing');
   },
 );

@@ -30,6 +30,7 @@ export function readEffects(printed: string, { isQuorate, isShutdown, lost }: No
       constraints: undefined,
       quorumPolicy: 'stop',
       shutdownLock: null,
+      inTransientMaintenance: [],
       checkFencing: () => null,
       checkTarget: () => null,
     },

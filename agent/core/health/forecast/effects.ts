@@ -21,8 +21,9 @@ export interface Effect {
   /** A sentence. */
   readonly reason?: string;
   /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either.
-   * `blocked`: it is managed, but must stop after an unmanaged resource, so the shutdown hangs. */
-  readonly unmanaged?: 'stopped' | 'killed' | 'blocked';
+   * `blocked`: it is managed, but must stop after an unmanaged resource, so the shutdown hangs.
+   * `fenced`: its node's maintenance mode ends when the node leaves, and Pacemaker then fences the node to recover it. */
+  readonly unmanaged?: 'stopped' | 'killed' | 'blocked' | 'fenced';
 }
 
 export interface FailureForecast {

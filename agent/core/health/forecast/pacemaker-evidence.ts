@@ -21,6 +21,8 @@ export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedPr
   readonly quorumPolicy: string | null;
   /** It keeps the resources of a node that shuts down from starting elsewhere. */
   readonly shutdownLock: Lack | null;
+  /** The nodes whose attribute `maintenance` has the lifetime `reboot`. Empty if fencing is disabled. */
+  readonly inTransientMaintenance: readonly string[];
   checkFencing(node: string): Lack | null;
   /** `arriving`: the workloads that start there at the same time. */
   checkTarget(workload: Workload, node: string, arriving: readonly Workload[]): Lack | null;
@@ -91,11 +93,15 @@ function readShutdownLock(properties: Readonly<Record<string, string>>): Lack | 
 /** `cluster`: null when no node with quorum has reported it. */
 export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvidence {
   const properties = cluster?.cib?.options.fencing?.properties;
+  const switches = isTrue(properties?.['stonith-enabled'], true) ? (cluster?.cib?.options.switches ?? []) : [];
   return {
     constraints: cluster?.cib?.constraints,
     failedProbes: cluster?.forecast?.failedProbes,
     quorumPolicy: properties === undefined ? null : (properties['no-quorum-policy'] ?? 'stop'),
     shutdownLock: readShutdownLock(properties ?? {}),
+    inTransientMaintenance: switches.flatMap(({ name, owner, scope }) =>
+      scope === 'transient' && name === 'maintenance' ? owner : [],
+    ),
     checkFencing: (node) => checkFencing(cluster, node),
     checkTarget: (workload, node, arriving) => checkObservedTarget(cluster, workload, node, arriving),
   };

@@ -147,10 +147,17 @@ const endsInOrder = ({ agent = '' }: Workload): boolean =>
   agent === GUEST_AGENT || /^(systemd|service|lsb):|:IPaddr2?$/.test(agent);
 
 /** Pacemaker leaves an unmanaged resource running when it exits. One that is blocked has a failure instead. */
-function markUnmanaged(workload: Workload, prediction: ResourcePrediction | null, lost: readonly string[]) {
+function markUnmanaged(
+  workload: Workload,
+  prediction: ResourcePrediction | null,
+  lost: readonly string[],
+  { inTransientMaintenance }: PacemakerEvidence,
+) {
   const { id: name, state, unmanagedOn = [] } = workload;
-  if (!isService(workload) || state === 'blocked' || !unmanagedOn.some((node) => lost.includes(node)))
-    return prediction;
+  const left = unmanagedOn.filter((node) => lost.includes(node));
+  if (left.some((node) => inTransientMaintenance.includes(node)))
+    return { name, workload, fate: 'unknown', to: [], unmanaged: 'fenced' } as const;
+  if (!isService(workload) || state === 'blocked' || left.length === 0) return prediction;
   if (endsInOrder(workload)) {
     // The simulation forgets what a node in maintenance mode has run, but Pacemaker keeps listing it there.
     const stays = prediction?.fate === 'moves' ? ({ fate: 'stops', to: [] } as const) : {};
@@ -239,7 +246,7 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
     return failedOn.length === 0 ? workload : { ...workload, nodes: [...workload.nodes, ...failedOn] };
   };
   const predictions = isShutdown
-    ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost) ?? [])
+    ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost, evidence) ?? [])
     : touched.flatMap((workload) => predict(workload) ?? []);
   const assumed = fencing === null ? transition.fenced : [];
   const lock = isShutdown && !loss.isDrained ? evidence.shutdownLock : null;
