@@ -146,6 +146,20 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       for (const status of await onNodes('corosync-quorumtool -s')) assert.match(status, /^Nodes: +3$/m);
     });
 
+    if (type === 'agent')
+      test('start --skip-missing does not wait for a node that stays off', async () => {
+        const [hp1, hp2, hp3] = cluster.nodes;
+        await expectExit(0, run('shutdown', first, '--yes'));
+        assert.ok(await until(() => cluster.nodes.every(({ isOn }) => !isOn), 60_000, 200));
+        const starting = start('start', 'lab', '--skip-missing');
+        assert.ok(await until(() => starting.output.stderr !== '', 150_000, 200));
+        await Promise.all([hp1.start(), hp2.start()]);
+        assert.match((await expectExit(1, starting.ended)).stderr, /lab has started\. hp3 has not reported/);
+        await hp3.start();
+        const isWhole = async (): Promise<boolean> => (await run('check', first)).code === 0;
+        assert.ok(await until(isWhole, 90_000, 1000));
+      });
+
     test('watch tells of a stopped node, of its return and of a lost cluster, once each', async () => {
       const log = user.write('events', '');
       const flags = ['--alert-after', '3', '--recover-after', '5', '--exec', `echo "$RINGMASTER_EVENT" >> ${log}`];
