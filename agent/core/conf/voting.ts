@@ -42,7 +42,12 @@ export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voti
     ...nodelist,
     ...Array.from({ length: Math.min(unlisted, MAX_NODES) }, () => ({ nodeId: null, votes: 1 })),
   ];
-  const ring = nodes.map(({ nodeId, votes }, index) => ({ nodeId: nodeId ?? -1 - index, votes }));
+  // A draft may lack or repeat an ID. That is reported as an error, and each node still counts with its votes.
+  const placeOf = new Map(nodes.map(({ nodeId }, index) => [nodeId, index]));
+  const ring = nodes.map(({ nodeId, votes }, index) => ({
+    nodeId: nodeId !== null && placeOf.get(nodeId) === index ? nodeId : -1 - index,
+    votes,
+  }));
   const rules = rulesOf(quorumSettingsOf(new Map(ring.map(({ nodeId, votes }) => [nodeId as NodeId, votes])), keys));
   const deciding = dialect === 'bundled' ? BUNDLED : decidingOn('corosync', hasTree);
   const configured = deciding === BUNDLED ? rules.witness : (keys.device?.votes ?? 0);

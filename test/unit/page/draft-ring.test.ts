@@ -175,6 +175,16 @@ test('what if: nodes, links and the witness fail together', () => {
   assert.equal(after(withQDevice(conf(2)), 'node 0', 'witness'), '1 false 0');
 });
 
+test('two nodes with the same ID expect two votes', () => {
+  const text = withSetting(conf(2), nodeSetting(1, 'nodeid'), '1');
+  const { expectedVotes, totalVotes } = votesWithout(
+    draftRing(text, text),
+    { dialect: 'corosync3', hasTree: false },
+    [],
+  );
+  assert.deepEqual([totalVotes, expectedVotes], [2, 2]);
+});
+
 test('the line of config_version shows the old and the new number', () => {
   const shown = (text: string, to: number, why: string | null = null): string => {
     const notes = versionNotes(text, { from: 1, to, why });
