@@ -143,6 +143,8 @@ export const mayChange = (call: string): boolean =>
 
 export const AGENT_SESSION = `exec ${AGENT_HOME}/current/ringmaster-agent rpc`;
 
+export const agentSilentOn = (name: string): string => `The agent on ${name} is not responding.`;
+
 export const AGENT_FAILED_SILENTLY = 'The agent failed without an error message.';
 
 /** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */

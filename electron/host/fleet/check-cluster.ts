@@ -9,7 +9,7 @@ import { withOnDemandFacts } from '../../../agent/core/read-host/full-check/read
 import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import { readObservation } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
-import { withinOr } from '../../../agent/os/wait.ts';
+import { until, withinOr } from '../../../agent/os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterCheckup, ClusterMember, ClusterView } from '../api.ts';
@@ -50,7 +50,8 @@ export async function checkCluster(
 /** A host that does not finish in time keeps its former measurements, whose age the checks show. */
 async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Promise<void> {
   const { members } = fleet.cluster(clusterId);
-  const watchers = members.flatMap(({ hostId }) => (hostId === null ? [] : (fleet.host(hostId).watcher ?? [])));
+  const hosts = members.flatMap(({ hostId }) => (hostId === null ? [] : fleet.host(hostId)));
+  const watchers = hosts.flatMap(({ watcher }) => watcher ?? []);
   // The login test takes its list of fence devices from the host's last inspection, so inspect the host again first.
   const measurements = watchers.flatMap((watcher) =>
     isFresh
@@ -58,6 +59,7 @@ async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Pr
       : watcher.inspectAll(true).then(() => watcher.testFenceDevices(true)),
   );
   await withinOr(Promise.allSettled(measurements), MEASURE_MS, []);
+  if (isFresh) await until(() => !hosts.some((host) => host.awaitsReading()), INSPECT_MS, 25);
 }
 
 async function examine(

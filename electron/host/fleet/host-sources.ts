@@ -39,6 +39,11 @@ export class HostSources {
     return this.#isShellOnly;
   }
 
+  /** The agent has reported a change that the shell has not read yet, so some facts are unknown. */
+  get isOutdated(): boolean {
+    return this.#unread !== null;
+  }
+
   /** Null while no agent has reported, and after it has stopped doing so on a host that still answers. */
   get report(): NodeReport | null {
     return this.#agent?.report ?? null;

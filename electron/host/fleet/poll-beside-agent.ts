@@ -5,6 +5,8 @@ import { interruptibleWait } from './reconnect.ts';
 const POLL_MS = 10_000;
 /** A ring that keeps changing must not keep its nodes busy with questions. */
 const MIN_PAUSE_MS = 1000;
+/** A reading that begins before the agent's first report must be repeated. An agent that hangs delays the reading by this much. */
+const FIRST_REPORT_MS = 2000;
 
 export interface Polling {
   /** Polls soon, and reads again what these changes concern. */
@@ -17,8 +19,10 @@ export function pollBesideAgent(poll: (changes: readonly Change[]) => Promise<vo
   const pause = interruptibleWait();
   const rest = interruptibleWait();
   const pending = new Set<Change>();
-  const state = { isStopped: false };
+  const state = { isStopped: false, hasBegun: false };
   const run = async (): Promise<void> => {
+    await pause.wait(FIRST_REPORT_MS);
+    state.hasBegun = true;
     while (!state.isStopped) {
       const changes = [...pending];
       pending.clear();
@@ -31,7 +35,7 @@ export function pollBesideAgent(poll: (changes: readonly Change[]) => Promise<vo
   return {
     announce(changes) {
       for (const change of changes) pending.add(change);
-      if (changes.length > 0) pause.wake();
+      if (changes.length > 0 || !state.hasBegun) pause.wake();
     },
     stop() {
       state.isStopped = true;

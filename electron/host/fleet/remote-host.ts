@@ -8,7 +8,7 @@ import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginState, SecretQuestion } from '../api.ts';
 import { detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
-import { openAgent, type AgentClient } from '../agent/client.ts';
+import { agentSilentOn, openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
@@ -40,8 +40,6 @@ const LAB_SEARCH_MS = 2000;
 const STALE_MS = 45_000;
 
 export const notConnected = (name: string): string => `${name} is not connected.`;
-
-export const agentSilentOn = (name: string): string => `The agent on ${name} is not responding.`;
 
 export class RemoteHost {
   readonly id: string;
@@ -132,6 +130,8 @@ export class RemoteHost {
   get watcher(): Pick<HostWatcher, 'ask' | 'exec' | 'inspectAll' | 'inspectRest' | 'testFenceDevices'> | null {
     return this.observation === null ? null : this.#watcher;
   }
+
+  readonly awaitsReading = (): boolean => this.#polling !== null && this.sources.isOutdated;
 
   /** The app has closed, or has removed or replaced this host. It never connects again. */
   get isStopped(): boolean {

@@ -96,9 +96,9 @@ export class HostWatcher {
     return reading;
   }
 
-  /** The same as `inspect`, and also the questions that were never asked. */
+  /** For a connection that has just been made: reads what has changed since, and the questions that were never asked. */
   inspectRest(): Promise<HostReading> {
-    const reading = this.#schedule(true);
+    const reading = this.#schedule(false);
     if (this.#next !== null) this.#next.asksRest = true;
     return reading;
   }

@@ -1,7 +1,8 @@
 /** Installs the agent on a host, as a step of an operation. */
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
-import { agentSilentOn, type RemoteHost } from '../../fleet/remote-host.ts';
+import { agentSilentOn } from '../../agent/client.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 
 /** The agent of the host, installed first if it is missing. */
