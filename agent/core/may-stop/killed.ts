@@ -59,8 +59,8 @@ export const reportBlockedStops = (
 export const reportFencing = (ids: readonly string[], node: string): StopFinding =>
   prevents(
     'killed',
-    `Pacemaker would fence ${node}`,
-    `The maintenance mode of ${node} has the lifetime "reboot", so it ends when the node leaves. Pacemaker then fences ${node}, because it has not stopped ${listed(ids)}.`,
+    `Pacemaker may fence ${node}`,
+    `The maintenance mode of ${node} has the lifetime "reboot", so it ends when the node leaves. Pacemaker does not stop ${listed(ids)} first. If its scheduler runs while ${node} is away, it fences the node.`,
     `End the maintenance mode first: "crm_attribute --node ${quote(node)} --name maintenance --lifetime reboot --delete".`,
   );
 

@@ -45,10 +45,17 @@ test(
 
     const begin = `crm_attribute --node ${name} --name maintenance --lifetime reboot --update true`;
     await hp1.run(`crm_resource --wait; ${begin}`);
-    const refusal = await waitForStopAnswer(app, node, new RegExp(`^No: Pacemaker would fence ${name}\\.`));
+    const refusal = await waitForStopAnswer(app, node, new RegExp(`^No: Pacemaker may fence ${name}\\.`));
     await hp1.run(/"(crm_attribute .*?)"/.exec(refusal)?.[1] ?? assert.fail(refusal));
     await waitForStopAnswer(app, node, /^Yes/);
-    await node.run(`${begin}; crm_resource --wait; systemctl --no-block poweroff`);
-    assert.ok(await until(() => cluster.power.fenced.includes(name), 90_000, 500), 'the forecast was a fencing');
+    await node.run(`${begin}; crm_resource --wait`);
+    await node.attemptOnConsole('systemctl --no-block poweroff');
+    assert.ok(await until(() => !node.isOn || cluster.power.fenced.includes(name), 90_000, 500));
+    // A clean exit does not always run the scheduler. Any change does, and so does cluster-recheck-interval.
+    const other = cluster.nodes.find((host) => host !== node) ?? assert.fail();
+    await other.run('crm_attribute --name cluster-recheck-interval --update 10min');
+    const isFenced = await until(() => cluster.power.fenced.includes(name), 90_000, 500);
+    const logs = cluster.nodes.map((host) => host.attemptOnConsole('journalctl -u pacemaker -n 40'));
+    assert.ok(isFenced, (await Promise.all(logs)).map(({ stdout }) => stdout).join('\n'));
   },
 );

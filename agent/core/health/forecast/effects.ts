@@ -22,7 +22,7 @@ export interface Effect {
   readonly reason?: string;
   /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either.
    * `blocked`: it is managed, but must stop after an unmanaged resource, so the shutdown hangs.
-   * `fenced`: its node's maintenance mode ends when the node leaves, and Pacemaker then fences the node to recover it. */
+   * `fenced`: its node's maintenance mode ends when the node leaves, and the next run of the scheduler fences the node. */
   readonly unmanaged?: 'stopped' | 'killed' | 'blocked' | 'fenced';
 }
 
