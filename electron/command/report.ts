@@ -2,7 +2,7 @@
 import { findingKey, remedyText, withEffects } from '../../agent/core/health/finding.ts';
 import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { listCheckRows } from '../../agent/core/health/presenter/check-rows.ts';
-import { verdictTone } from '../../agent/core/health/presenter/label.ts';
+import { PARTLY_VERIFIED, verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { listProblems, type Problem } from '../../agent/core/health/presenter/problems.ts';
 import type { ClusterView } from '../host/api.ts';
 import type { State } from './output.ts';
@@ -59,7 +59,7 @@ export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
     targets,
     state,
     isReachable,
-    label: isDoubted ? 'Partly verified' : health.label,
+    label: isDoubted ? PARTLY_VERIFIED : health.label,
     summary: (isDoubted && (isComplete || gaps.length === 0 ? doubts : gaps).join(' ')) || describeAlarm(health.alarm),
     quorate: isReachable ? quorum.quorate : null,
     nodes: isReachable

@@ -43,7 +43,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWit
     ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }, known.guests ?? []),
     killed: kind === 'off' ? self?.killedAtStop : undefined,
     work: workOf(known, self),
-    ...(details?.migratesAtShutdown && { migratesAtShutdown: true }),
+    ...(details?.migratesAtShutdown && { migratesAtShutdown: details.migratesAtShutdown }),
     rooms: nodes
       .filter(
         (one) => one !== self && !alongWith.includes(one.nodeId) && one.state === 'member' && one.inStandby !== true,

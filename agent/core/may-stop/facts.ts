@@ -63,8 +63,8 @@ export interface StopDetails {
   readonly ownStorages: Readonly<Record<string, readonly string[]>>;
   /** The restrictions on the migration of each guest, by its number. Only on Proxmox VE. */
   readonly limits?: Readonly<Record<string, GuestLimits>>;
-  /** The shutdown policy of Proxmox VE is "migrate". */
-  readonly migratesAtShutdown?: true;
+  /** The shutdown policy of Proxmox VE is "migrate". `untested`: the nodes that could not be tested on the migration network. */
+  readonly migratesAtShutdown?: { readonly untested: readonly string[] };
   /** Missing when nobody has asked for it. */
   readonly work?: NodeWork | undefined;
 }
@@ -84,7 +84,7 @@ export interface StopFacts extends ClusterFacts {
   readonly guests: readonly StopGuest[] | null;
   /** The guests that would get no shutdown. A rolling run leaves this out, because it reboots only an empty node. */
   readonly killed?: KilledGuests | undefined;
-  readonly migratesAtShutdown?: true;
+  readonly migratesAtShutdown?: { readonly untested: readonly string[] };
   /** The other nodes that can take guests. */
   readonly rooms: readonly NodeRoom[];
   readonly work?: NodeWork;

@@ -1,4 +1,5 @@
 /** With the shutdown policy "migrate" of Proxmox VE, pve-ha-lrm waits without a time limit until its last guest has left. Pure. */
+import { listed } from '../conf/named-node.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { costs, fact, prevents, type StopFinding } from './reasons.ts';
 
@@ -8,7 +9,10 @@ interface Outlook {
   readonly reason: string;
 }
 
-function predictMigration({ rooms }: StopFacts, { ha, obstacles = {}, ownStorages = [] }: StopGuest): Outlook {
+function predictMigration(
+  { migratesAtShutdown, rooms }: StopFacts,
+  { ha, obstacles = {}, ownStorages = [] }: StopGuest,
+): Outlook {
   // A migration copies local disks, which a recovery cannot.
   const hasTargets = ha?.fate === 'moves' || (ha?.fate === 'stops' && ownStorages.length > 0);
   const choices = ha?.to ?? rooms.map(({ node }) => node);
@@ -16,7 +20,11 @@ function predictMigration({ rooms }: StopFacts, { ha, obstacles = {}, ownStorage
   const reason = [...new Set(reasons)].join(' ');
   if (reasons.length === choices.length) return { kind: 'stuck', reason };
   if (!hasTargets) return { kind: ha?.fate === 'stops' ? 'stuck' : 'doubtful', reason: ha?.reason ?? reason };
-  return { kind: reasons.length === 0 ? 'free' : 'doubtful', reason };
+  if (reasons.length > 0) return { kind: 'doubtful', reason };
+  const untested = choices.filter((node) => migratesAtShutdown?.untested.includes(node));
+  return untested.length === 0
+    ? { kind: 'free', reason }
+    : { kind: 'doubtful', reason: `The migration network to ${listed(untested)} could not be tested.` };
 }
 
 /** `guests`: the running HA guests of the node `name`. */

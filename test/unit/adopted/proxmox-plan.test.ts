@@ -265,7 +265,7 @@ describe('where HA chooses', () => {
 });
 
 test('with the shutdown policy "migrate", a guest that cannot migrate makes the shutdown hang', () => {
-  const ask = (...unreached: string[]): string => {
+  const ask = (unreached: readonly string[], untested: readonly string[] = []): string => {
     const cluster = new InventedProxmox({ guests: { 'vm:100': 'memory: 64\n' }, ha: ['vm:100'] });
     const { nodes, state } = cluster.look;
     const [guest = assert.fail()] = state.guests;
@@ -273,7 +273,7 @@ test('with the shutdown policy "migrate", a guest that cannot migrate makes the 
     const effects = [{ name: 'vm:100', fate: 'moves', to: ['pve2', 'pve3'] }] as const;
     const reasons = new Map(unreached.map((node) => [node, `No route to ${node}.`]));
     const limits = { 100: limitsOf(state, guest, files, ['pve2', 'pve3'], effects, ABLE_NODES, reasons) };
-    const details = { pacemaker: null, free: {}, ownStorages: {}, limits, migratesAtShutdown: true } as const;
+    const details = { pacemaker: null, free: {}, ownStorages: {}, limits, migratesAtShutdown: { untested } } as const;
     const guests = [{ ...guest, name: null, haState: 'started' }];
     const [first] = guestFindings(
       stopFacts({ cluster: cluster.seen.cluster, guests, details }, 1, 'off'),
@@ -282,9 +282,10 @@ test('with the shutdown policy "migrate", a guest that cannot migrate makes the 
     );
     return first?.summary ?? first?.message ?? '';
   };
-  assert.equal(ask(), 'Proxmox VE HA migrates 100 before pve1 powers off.');
-  assert.equal(ask('pve2'), 'the shutdown may hang');
-  assert.equal(ask('pve2', 'pve3'), 'the shutdown would hang');
+  assert.equal(ask([]), 'Proxmox VE HA migrates 100 before pve1 powers off.');
+  assert.equal(ask(['pve2']), 'the shutdown may hang');
+  assert.equal(ask([], ['pve2']), 'the shutdown may hang');
+  assert.equal(ask(['pve2', 'pve3']), 'the shutdown would hang');
 });
 
 test('may-stop knows replicas, devices of containers, and lines that it cannot check', () => {

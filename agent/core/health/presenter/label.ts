@@ -4,6 +4,8 @@ import { isWorse, type Level, type Membership } from '../checks/membership.ts';
 import { CHECK_TITLES, type CheckId, type Finding } from '../finding.ts';
 import { listNames } from './names.ts';
 
+export const PARTLY_VERIFIED = 'Partly verified';
+
 const LABELS: Readonly<Record<CheckId, string>> = {
   quorum: 'Membership problem',
   configuration: 'Configuration problem',
@@ -72,7 +74,7 @@ export function rateStatus(rated: Rated): Status {
   if (unverified.length === 0) return { level: 'good', label: membership.label, isSound: true };
   // Scripts read the level "good" as "no fault was found", so a missing answer does not change it.
   const reservation = `Not verified: ${unverified.map((id) => CHECK_TITLES[id]).join(', ')}.`;
-  return { level: 'good', label: 'Partly verified', isSound: true, reservation };
+  return { level: 'good', label: PARTLY_VERIFIED, isSound: true, reservation };
 }
 
 /** Names the resources that the administrator has pinned or unmanaged. That is no fault, but "Healthy" must not promise their failover. */

@@ -91,7 +91,13 @@ export async function askProxmox(
     .members.flatMap(({ name, nodeId }) => (name === node || alongWith.includes(nodeId) ? [] : [name]));
   const facts = assessFacts(fleet.observed(clusterId));
   const observed = describeScene(facts);
-  const unreached = await testMigrationNetwork(fleet, clusterId, facts, node, files.get('datacenter.cfg') ?? '');
+  const { unreached, untested } = await testMigrationNetwork(
+    fleet,
+    clusterId,
+    facts,
+    node,
+    files.get('datacenter.cfg') ?? '',
+  );
   const [, shutdownPolicy] = /^ha:.*\bshutdown_policy=(\w+)/m.exec(files.get('datacenter.cfg') ?? '') ?? [];
   const scene = { ...observed, proxmox: observed.proxmox && { ...observed.proxmox, shutdownPolicy } };
   const { effects } = reportForecast(scene, forecastLoss(scene, shutdownOf([lost.nodeId, ...alongWith])));
@@ -104,7 +110,7 @@ export async function askProxmox(
   return {
     ...readProxmox(printed),
     limits: Object.fromEntries(limits),
-    ...(shutdownPolicy === 'migrate' && { migratesAtShutdown: true }),
+    ...(shutdownPolicy === 'migrate' && { migratesAtShutdown: { untested } }),
   };
 }
 

@@ -8,17 +8,23 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 import { askMembers } from '../../read-host/ask-members.ts';
 
-/** Resolves to a sentence for each node to which `source` cannot migrate. A node that could not be tested has none. */
+interface MigrationTest {
+  /** A sentence for each node to which the source cannot migrate. */
+  readonly unreached: ReadonlyMap<string, string>;
+  /** The nodes for which the test has no result. */
+  readonly untested: readonly string[];
+}
+
 export async function testMigrationNetwork(
   fleet: Fleet,
   clusterId: string,
   facts: Facts,
   source: string,
   datacenter: string,
-): Promise<Map<string, string>> {
+): Promise<MigrationTest> {
   const setting = readMigration(datacenter);
   const network = setting.ok ? setting.value.network : null;
-  if (network === null) return new Map();
+  if (network === null) return { unreached: new Map(), untested: [] };
   const targets = listLiveNodes(facts).flatMap(({ name, observation }) => {
     const own = valueOf(observation.addresses)?.filter(({ address }) => isInNetwork(address, network));
     return name === source || own === undefined ? [] : { name, address: own[0]?.address };
@@ -31,7 +37,7 @@ export async function testMigrationNetwork(
   const script = [PROBE_TCP_SHELL, ...probes, 'wait'].join('\n');
   const printed = ssh === null ? '' : await askMembers([{ name: source, ssh }], script, (text) => text).catch(() => '');
   const results = new Map([...printed.matchAll(/^(\S+) (.+)$/gm)].map(([, address, result]) => [address, result]));
-  return new Map(
+  const unreached = new Map(
     targets.flatMap(({ address, name }): [string, string][] => {
       if (address === undefined) return [[name, `${name} has no address in the migration network ${network}.`]];
       const result = results.get(address) ?? 'open';
@@ -40,4 +46,9 @@ export async function testMigrationNetwork(
         : [[name, `${source} cannot reach ${name} at ${address} in the migration network (${result}).`]];
     }),
   );
+  const tested = targets.flatMap(({ address, name }) => (address === undefined || results.has(address) ? name : []));
+  return {
+    unreached,
+    untested: facts.nodes.flatMap(({ name }) => (name === source || tested.includes(name) ? [] : name)),
+  };
 }
