@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Incident } from '../../../agent/core/incidents/incident.ts';
-import { explained, Logs, verdicts, without } from './incident-logs.ts';
+import { explained, Logs, STOP, verdicts, without } from './incident-logs.ts';
 
 function running(nodes = 3): Logs {
   const logs = new Logs(nodes).whole(-100);
@@ -294,5 +294,26 @@ describe('an address change', () => {
       const found = verdicts(await explained(logs.texts()));
       assert.equal(found.filter((verdict) => !verdict.endsWith('planned')).length, 1, found.join('; '));
     }
+  });
+});
+
+describe('a shutdown of all nodes, after which the last one to stop returns late', () => {
+  function restartTwo(): Logs {
+    const logs = running().say(1, 100, 'corosync', STOP).say(3, 100, 'corosync', STOP);
+    logs.ring(100.2, [2], 'left: 1 3', false, true).say(2, 104, 'corosync', STOP);
+    return logs.boot(1, 115).boot(3, 115).ring(128, [1, 3], 'joined: 1 3');
+  }
+  const findFirst = async (texts: Readonly<Record<string, string>>): Promise<Incident> =>
+    (await explained(texts)).incidents.find(({ nodes }) => nodes.includes('pve1')) ?? assert.fail();
+
+  test('has ended for the other nodes while it is still off', async () => {
+    const { ongoing, summary } = await findFirst(without(restartTwo().texts(), 'pve2.log'));
+    assert.equal(ongoing, false, summary);
+    assert.match(summary, /^pve1 and pve3 dropped out for 28 s/);
+  });
+
+  test('does not count its absence for the other nodes', async () => {
+    const { summary } = await findFirst(restartTwo().boot(2, 400).rejoin(415, [2]).texts());
+    assert.match(summary, /^pve1 and pve3 dropped out for 28 s/);
   });
 });

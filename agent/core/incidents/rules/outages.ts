@@ -99,16 +99,28 @@ class SplitJudge {
     const episodes = [...fates].map(([node, fate]) => {
       const own = partings.filter((parting) => parting.nodes.includes(node));
       const withRunning = own.filter((parting) => !fates.has(otherOf(parting, node)));
-      return this.#ofFate(
-        this.#absence(node, withRunning.length > 0 ? withRunning : own),
-        fate,
-        own,
-        withRunning.length > 0,
-      );
+      const isAmongRunning = withRunning.length > 0 && !this.#hasReturnedBefore(node, own, withRunning);
+      return this.#ofFate(this.#absence(node, isAmongRunning ? withRunning : own), fate, own, isAmongRunning);
     });
     const cut = partings.filter((parting) => !parting.nodes.some((node) => fates.has(node)));
     const cutOff = this.#losers(cut);
     return [...episodes, ...[...cutOff].flatMap((node) => this.#ofCut(node, cut, cutOff, episodes.length > 0))];
+  }
+
+  /** After a shutdown of all nodes, the last one to stop may return late. The others are back when they have formed a majority. */
+  #hasReturnedBefore(node: string, own: readonly Parting[], withRunning: readonly Parting[]): boolean {
+    const timeline = this.#timeline;
+    const isMajority = ({ reunion }: Parting): boolean =>
+      (reunion?.members.length ?? 0) * 2 > timeline.roster.names.length;
+    const backMs = Math.min(...own.filter(isMajority).map(reunionMs));
+    const isAway = (parting: Parting): boolean => {
+      const other = otherOf(parting, node);
+      const hasStopped = timeline
+        .find('stop', other, parting.timeMs, backMs)
+        .some(({ sign }) => sign.daemon === 'engine');
+      return reunionMs(parting) > backMs + REJOIN_MS && (hasStopped || !timeline.logs.has(other));
+    };
+    return withRunning.every(isAway) && this.#mismatch(this.#absence(node, withRunning)).length === 0;
   }
 
   /** A log that ends early proves nothing when the node on the other side has lost its own card, or all of its peers at once. */
