@@ -12,6 +12,8 @@ export interface Question {
   readonly seconds?: number;
   /** A shell that stays open runs it itself, which saves the processes of a time limit. It must neither block nor exit. */
   readonly isInline?: true;
+  /** It mostly sleeps, so `askScript` runs it beside the following questions, until the one with this name. */
+  readonly endsBefore?: string;
 }
 
 export type Answer =
@@ -60,8 +62,22 @@ export function askLine({ name, command, seconds }: Question): string {
   return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
 }
 
+function askLines(questions: readonly Question[]): string {
+  const first = questions.findIndex(({ endsBefore }) => endsBefore !== undefined);
+  const sleeper = questions[first];
+  const end = questions.findIndex(({ name }) => name === sleeper?.endsBefore);
+  const linesOf = (from?: number, to?: number): string => questions.slice(from, to).map(askLine).join('');
+  if (sleeper === undefined || end <= first + 1) return linesOf();
+  // Its answer is held back, because it would otherwise land inside another one.
+  return `${linesOf(0, first)}{ held=$({
+${askLine(sleeper)}} & {
+${linesOf(first + 1, end)}} >&3; wait); } 3>&1
+printf '%s\\n' "$held"
+${linesOf(end)}`;
+}
+
 export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
-  `${askPreamble(mark, seconds)}${questions.map((question) => askLine(question)).join('')}exit 0\n`;
+  `${askPreamble(mark, seconds)}${askLines(questions)}exit 0\n`;
 
 /** The answers by name. A question whose answer did not come whole has none. */
 export function readSections(output: string, mark: string): Answers {

@@ -3,7 +3,9 @@
  * 3.0 are written here after their man pages and the chapter, for no such machine was at hand.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
@@ -23,7 +25,7 @@ import {
   packageVersions,
   proxmoxVersion,
 } from '../../../agent/core/health/observation/versions.ts';
-import { readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
+import { askScript, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
 import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
 import { observe } from './recorded-cluster.ts';
 
@@ -242,6 +244,19 @@ describe('answers of a host', () => {
       [answers.get('b')?.kind, answers.get('c')?.kind, answers.get('d')?.kind],
       ['missing', 'late', 'cut'],
     );
+  });
+  test('a question that runs beside others keeps its answer apart from theirs', (t) => {
+    const cwd = mkdtempSync(join(tmpdir(), 'ringmaster-questions-'));
+    t.after(() => rmSync(cwd, { recursive: true }));
+    const waitFor = (file: string): string => `until [ -e ${file} ]; do sleep 0.01; done`;
+    const questions = [
+      { name: 'a', command: `${waitFor('b')}; echo a; touch a`, endsBefore: 'c' },
+      { name: 'b', command: `echo b1; touch b; ${waitFor('a')}; echo b2` },
+      { name: 'c', command: 'echo c' },
+    ];
+    const printed = execFileSync('sh', ['-c', askScript(questions, '=m=', 20)], { cwd, encoding: 'utf8' });
+    const texts = questions.map(({ name }) => textOf(readSections(printed, '=m='), name));
+    assert.deepEqual(texts, ['a\n', 'b1\nb2\n', 'c\n']);
   });
   test('whatever a host says, no reader throws', () => {
     fc.assert(

@@ -36,6 +36,11 @@ const PINGED_NODES = 4;
 /** Ceph is called up to three times, which takes seconds on a busy node. The calls end before their question does. */
 const CEPH_S = 15;
 
+const TIMING: Readonly<Record<string, Pick<Question, 'endsBefore' | 'seconds'>>> = {
+  retransmits: { endsBefore: 'disk-after' },
+  ceph: { seconds: CEPH_S + 2 },
+};
+
 const DATA_FOLDERS = '/var/lib/ringmaster/tree /var/lib/pve-cluster /var/lib/pacemaker /var/lib/corosync';
 const DATA_FOLDER = `for one in ${DATA_FOLDERS} /var/lib; do data=$RINGMASTER_ROOT$one; [ ! -d "$data" ] || break; done`;
 
@@ -156,9 +161,9 @@ export function questionsFor(subject: Subject): Question[] {
     forwarding: forwardingScript(pingedAddresses(subject)[0] ?? 'localhost'),
     disks: DISKS,
     'disk-times': diskTimes(hasAgent),
-    'disk-after': DISK_COUNTERS,
     versions: VERSIONS_SCRIPT,
     'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
+    'disk-after': DISK_COUNTERS,
     ceph: leftFlagsScript(CEPH_S),
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
     'tree-waits': TREE_WAITS,
@@ -169,7 +174,7 @@ export function questionsFor(subject: Subject): Question[] {
   };
   const network = subject.mayHaveLinkDown === true ? listNetworkQuestions(listLinkAddresses(subject)) : [];
   const own = Object.entries(commands).flatMap(([name, command]) =>
-    command === ':' ? [] : { name, command, ...(name === 'ceph' && { seconds: CEPH_S + 2 }) },
+    command === ':' ? [] : { name, command, ...TIMING[name] },
   );
   return [...network, ...own];
 }
