@@ -30,6 +30,7 @@ export interface NodeFacts {
   readonly downSinceMs: number | null;
   /** It is off on purpose. */
   readonly isOff: boolean;
+  readonly isFenced: boolean;
   readonly trouble: 'engine' | 'files' | null;
   /** Links of it that are down, in words; null while all work. */
   readonly links: string | null;
@@ -83,6 +84,7 @@ export function nodeFacts(
       ...stateOf(member, cluster, describeLinks(member)),
       downSinceMs: status.sinceMs === undefined ? null : (member.maintenanceMs ?? status.sinceMs),
       isOff: status.state === 'off',
+      isFenced: status.state === 'fenced',
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
       latencyUs: latencies.get(nodeId) ?? null,

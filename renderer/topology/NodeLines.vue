@@ -51,7 +51,12 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
   </span>
   <span class="last row-1" :class="{ failed: isFailed }">
     <span v-if="node.tone !== 'good'" class="words truncate" :class="node.tone">
-      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" />
+      <DownWords
+        v-if="node.downSinceMs !== null"
+        :since-ms="node.downSinceMs"
+        :is-fenced="node.isFenced"
+        :label="node.label"
+      />
       <template v-else>{{ node.brief }}</template>
     </span>
     <span v-else-if="lines === 1 && chips.length > 0" class="truncate">{{

@@ -37,7 +37,7 @@ const BADGE: Readonly<Record<Tone, string>> = {
     </span>
     <span role="cell"><span class="state" :class="BADGE[node.tone]">{{ node.label }}</span></span>
     <span role="cell" class="words truncate" :title="node.words">
-      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" />
+      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :is-fenced="node.isFenced" />
       {{ node.words === node.label ? '' : node.words }}
     </span>
     <span role="cell" class="number">{{ node.latencyUs === null ? '–' : latency(node.latencyUs) }}</span>
