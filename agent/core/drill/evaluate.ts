@@ -43,6 +43,8 @@ function describeWayOut({ measured, plan, request: { fault } }: Drill): string {
     plan.forecast.steps.some(has('fencing')) &&
     measured.steps.some(has('membership')) &&
     !measured.steps.some(has('fencing'));
+  const isOff = fault.kind === 'power' && measured.steps.some(has('fencing')) && !measured.steps.some(has('back'));
+  if (isOff) return `Power ${victim} on if it is still off. ${SEE_HEALTH}`;
   if (victim === null || !isUnfenced) return SEE_HEALTH;
   const advice = measured.surprises.some(({ kind }) => kind === 'fencing-failed')
     ? ' Then fix the fence device, and repeat the drill.'

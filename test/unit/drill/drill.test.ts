@@ -138,6 +138,7 @@ test('every surprise fails the drill', () => {
   assert.match(decide([...LOST, fenced(10), started(11, 'db3')]), /^failed: web was recovered on db3/);
   assert.match(decide([...LOST, BACK]), /^failed: db1 rejoined before it was fenced/);
   assert.match(decide(LOST, { runningTwice: ['web'] }), /^failed: web ran on two nodes/);
+  assert.match(decide([...LOST, fenced(10), started(11, 'db3')], {}, POWER), /^failed: .* Power db1 on/);
   const shutDown: Line = [5, 'corosync', '[CFG   ] Node 1 was shut down by sysadmin'];
   assert.match(decide([BEGUN, shutDown], {}, POWER), /^failed: db1 was shut down cleanly/);
 });
