@@ -80,7 +80,8 @@ export function readResources(text: string, silent: ReadonlySet<string>): GuestV
       vmid: one.vmid,
       kind: one.type === 'qemu' ? 'vm' : 'container',
       node: one.node,
-      name: one.name ?? null,
+      // Proxmox VE reports this text for a VM without a name.
+      name: one.name === `VM ${one.vmid}` ? null : (one.name ?? null),
       state,
       detail,
       cores: one.maxcpu ?? 1,
