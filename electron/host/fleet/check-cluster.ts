@@ -30,14 +30,18 @@ export async function checkCluster(
   clusterId: string,
   { ignoresOperation, isFresh = false, measuresAll }: CheckupOptions = {},
 ): Promise<ClusterCheckup> {
-  if (measuresAll) await measureAll(fleet, clusterId, isFresh);
+  const measured = measuresAll ? measureAll(fleet, clusterId, isFresh) : Promise.resolve();
+  // Our agent has reported enough to choose the questions. They mostly sleep, and have a session of their own.
+  const isReported = ({ hostId }: ClusterMember): boolean => hostId === null || fleet.host(hostId).reachable;
+  if (!isFresh || !fleet.cluster(clusterId).members.every(isReported)) await measured;
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
     before.members.map(async (member) => {
-      const examined = await examine(fleet, before, member, isFresh);
+      const examined = await examine(fleet, before, member, isFresh ? measured : null);
       return examined.ok ? examined.value : { name: member.name, reason: examined.error };
     }),
   );
+  await measured;
   const checkup = checkUp({ ...fleet.observed(clusterId), ...(ignoresOperation && { operation: null }) }, asked);
   // A fault that has ended during the check must not stay until the next one.
   const live = [before, fleet.cluster(clusterId)].flatMap(({ findings, members }) => [
@@ -62,11 +66,12 @@ async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Pr
   if (isFresh) await until(() => !hosts.some((host) => host.awaitsReading()), INSPECT_MS, 25);
 }
 
+/** `firstReading`: the host has just been connected, and this resolves when its observation is complete. */
 async function examine(
   fleet: Fleet,
   { engine, facts, islands, members }: ClusterView,
   node: ClusterMember,
-  isFresh: boolean,
+  firstReading: Promise<void> | null,
 ): Promise<Result<ExaminedNode, string>> {
   if (node.hostId === null)
     return err(facts.isPartial ? 'the files have nothing from it' : 'it is not in the list of hosts');
@@ -76,7 +81,7 @@ async function examine(
   const isUnwatched = host.simulated && host.watcher === null;
   // The observation comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
   const reading =
-    isUnwatched || (isFresh && host.watcher !== null)
+    isUnwatched || (firstReading !== null && host.watcher !== null)
       ? null
       : await withinOr(
           host.observe().catch(() => null),
@@ -100,9 +105,11 @@ async function examine(
       ? ok({ answers: readCaptured(capture, questions), clock: null, whyNoClock: 'a capture cannot compare clocks' })
       : await (watcher === null ? askNode((script) => open(ssh, script), questions) : askWatched(watcher, questions));
   if (!told.ok) return told;
+  await firstReading;
+  const latest = reading?.observation ?? host.hostReport?.observation ?? observation;
   const whole = isUnwatched
     ? withAgentFacts(readObservation(told.value.answers, Date.now()), observation, true)
-    : observation;
+    : latest;
   return ok({ id: host.id, name: node.name, observation: withOnDemandFacts(whole, subject, told.value) });
 }
 
