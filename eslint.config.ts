@@ -41,6 +41,10 @@ const CLUSTER_TYPE =
 const USE_CAPABILITIES = 'Decide by cluster.capabilities. If none fits, add one to electron/host/api/capabilities.ts.';
 
 const LOCAL_RULES = {
+  'no-unawaited-property': forbidden(
+    "ExpressionStatement > CallExpression[callee.object.name='fc'][callee.property.name='assert']",
+    'Await fc.assert(), or the test passes before the property has run.',
+  ),
   'no-blocking-storage': forbidden(
     "ImportDeclaration[source.value=/^node:fs/] > :not(ImportSpecifier[imported.name='constants'], Literal), " +
       'ImportSpecifier[imported.name=/^(readSavedText|syncDirectory|syncLater)$/]',
@@ -116,6 +120,7 @@ const config: Linter.Config[] = [
     rules: {
       'local/no-literal-spread': 'error',
       'local/no-own-message': 'error',
+      'local/no-unawaited-property': 'error',
       'local/no-parallel-declaration': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],

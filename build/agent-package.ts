@@ -82,7 +82,7 @@ async function placeSystemFiles(root: string, program: string): Promise<void> {
   await mkdir(join(root, 'var/lib/ringmaster'), { recursive: true });
 }
 
-const FIELDS = `Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, mount, openssh-client
+const FIELDS = `Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, libatomic1, mount, openssh-client
 Recommends: openssh-server
 Suggests: corosync, libvirt-daemon-system, qemu-system-x86, lxc
 Conflicts: pve-cluster

@@ -124,7 +124,7 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     bundle: true,
     write: false,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     external: ['koffi'],
     plugins: [loadsWhenUsed],
     legalComments: 'inline',
@@ -143,6 +143,23 @@ case $(uname -m) in
   aarch64 | arm64) runtime=${quote(ids.arm64)} ;;
   *) echo "ringmaster-agent: no runtime for $(uname -m)" >&2; exit 1 ;;
 esac
+node="$here/../../runtimes/$runtime/node"
+# Node links to libatomic, which a minimal system lacks. Every installation and upgrade passes here before it changes anything.
+lacks_libatomic() { "$node" --version 2>&1 | grep -q libatomic; }
+if [ "$1" = install ] && lacks_libatomic; then
+  if command -v apt-get > /dev/null; then
+    apt_get() { DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -qq -y -o DPkg::Lock::Timeout=60 "$@" < /dev/null > /dev/null 2>&1; }
+    apt_get install --no-remove libatomic1 || { apt_get update; apt_get install --no-remove libatomic1; }
+    advice='apt-get could not install it. Run "apt-get install libatomic1" there'
+  else
+    advice='Install it there, for example with "dnf install libatomic"'
+  fi
+  if lacks_libatomic; then
+    echo "install: the agent needs libatomic, which this host lacks. $advice, and try again." >&2
+    exit 1
+  fi
+  echo 'install: note: The package libatomic1 was installed, because the agent needs it.' >&2
+fi
 # The program keeps its compiled code there.
 NODE_COMPILE_CACHE="$here/compile-cache"
 case $here in /usr/*) NODE_COMPILE_CACHE=/var/cache/ringmaster-agent ;; esac
@@ -157,5 +174,5 @@ if [ "$1" = pmxcfs ]; then
   options='--max-semi-space-size=2 --no-track-field-types'
 fi
 # shellcheck disable=SC2086 # The options are several words.
-exec "$here/../../runtimes/$runtime/node" $options "$here/agent.mjs" "$@"
+exec "$node" $options "$here/agent.mjs" "$@"
 `;

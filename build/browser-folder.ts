@@ -23,7 +23,7 @@ export async function buildBrowserFolder(project: string, bundle: string, folder
     outfile: join(folder, 'ringmaster.cjs'),
     bundle: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'cjs',
     external: OPTIONAL_MODULES,
     plugins: [inlineNodeScripts],

@@ -21,7 +21,8 @@ export async function buildCommand(file: string): Promise<string[]> {
     metafile: true,
     bundle: true,
     platform: 'node',
-    target: 'node22',
+    // The Debian package runs it on the Node inside Electron.
+    target: 'node24',
     format: 'cjs',
     // V8 keeps the whole text in memory.
     minifyWhitespace: true,

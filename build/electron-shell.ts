@@ -12,6 +12,7 @@ import { project } from './project.ts';
 const shared: BuildOptions = {
   bundle: true,
   platform: 'node',
+  // These programs run on the Node inside Electron.
   target: 'node24',
   format: 'cjs',
   // A sandboxed preload must be CommonJS. The main file is CommonJS too, so that both are built alike.

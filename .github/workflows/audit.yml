@@ -22,6 +22,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       # The app bundles its development dependencies, so all of them count.
       - run: npm audit --package-lock-only --audit-level=high

@@ -5,13 +5,13 @@ import { project } from '../project.ts';
 import { declarationOf, type Sources } from './sources.ts';
 
 const OPTIONS: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2024,
+  target: ts.ScriptTarget.ESNext,
   module: ts.ModuleKind.ESNext,
   moduleResolution: ts.ModuleResolutionKind.Bundler,
   allowImportingTsExtensions: true,
   noEmit: true,
   strict: true,
-  lib: ['lib.es2024.d.ts'],
+  lib: ['lib.esnext.d.ts'],
   types: [],
 };
 

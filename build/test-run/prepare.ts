@@ -12,6 +12,7 @@ import { ensureNotices } from '../notices/app-notices.ts';
 import { buildDemo } from '../demo.ts';
 import { buildPage } from '../page.ts';
 import { project } from '../project.ts';
+import { installReleasedPackages } from './released-packages.ts';
 
 const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-gnu';
 
@@ -131,6 +132,8 @@ export async function prepare(forLongTests: boolean): Promise<void> {
     buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']),
     buildPage(project).then(ensureNotices),
     buildDemo(),
+    // A shallow clone has no releases. The tests that need them say so.
+    forLongTests && installReleasedPackages().catch((error: unknown) => console.log(messageOf(error))),
   ]);
   if (missing.length > 0) console.log(`missing: ${missing.join(', ')}; the tests that need them say so`);
 }

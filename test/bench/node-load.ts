@@ -42,7 +42,7 @@ function askPackets(directory: string, node: string): Promise<PacketCounts> {
   socket.write(frameOf({ call: 'packets', id: 1 }));
   return new Promise<PacketCounts>((resolve, reject) => {
     socket.once('error', reject);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       for (const event of reader.read(chunk) as Iterable<EngineEvent>)
         if (event.kind === 'packets') resolve(event.counts);
     });

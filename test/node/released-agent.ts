@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { RELEASES } from '../../build/releases.ts';
+import { installReleasedPackages } from '../../build/test-run/released-packages.ts';
 import { must } from '../../electron/lab/run.ts';
 import { madeOnce } from './made-once.ts';
 
@@ -15,11 +16,11 @@ export const whyNoRelease =
     ? false
     : `the history of this repository is shallow or missing: it lacks the first release, ${FIRST_RELEASE.slice(0, 7)}`;
 
-/** Resolves to a checkout of the release, which uses the packages of this one. */
+/** Resolves to a checkout of the release, with the packages that it was released with. */
 export const releasedSources = (commit: string): Promise<string> =>
   madeOnce(`released-sources-${commit}`, async (folder) => {
     await must('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, folder], { cwd: project });
-    symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+    symlinkSync(await installReleasedPackages(), join(folder, 'node_modules'));
   });
 
 /** Resolves to a folder like dist/agent. */

@@ -85,7 +85,7 @@ export class BundledEngineClient implements Engine {
       reason = 'the cluster engine on this node has exited';
       this.#socket = socket;
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         // Each release sends these events; another protocol fails in FrameReader.
         for (const value of reader.read(chunk)) this.#take(value as EngineEvent);

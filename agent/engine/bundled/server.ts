@@ -70,7 +70,7 @@ export class EngineServer {
     this.#clients.add(client);
     client.on('error', () => undefined);
     client.on('close', () => this.#clients.delete(client));
-    client.on('data', (chunk) => {
+    client.on('data', (chunk: Buffer) => {
       try {
         for (const value of reader.read(chunk)) this.#take(client, value);
       } catch (error) {

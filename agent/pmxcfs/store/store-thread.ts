@@ -114,7 +114,7 @@ export class StoreThread {
       const { id, reply } = typeof message === 'number' ? { id: message, reply: DONE } : message;
       this.#answered(id, reply.kind === 'failed' ? err(errorOf(reply.failure)) : ok(reply));
     });
-    this.#worker.on('error', (error) => this.#end(error));
+    this.#worker.on('error', (error: Error) => this.#end(error));
     this.#worker.on('exit', () => {
       doorbell?.close();
       this.#end(new Error(ENDED));

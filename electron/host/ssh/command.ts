@@ -34,17 +34,29 @@ export const describeRefusal = (error: Error, what: string): Error =>
     ? new ChannelRefused(error.message)
     : new Error(`${what}: ${error.message}`);
 
-/** Starts a command. Rejects when the connection is lost or the server refuses. */
+export interface Variable {
+  readonly name: string;
+  readonly value: string;
+}
+
+/**
+ * ssh2 2.0 waits for exactly one reply to `env`: with no variable it waits forever, and with several it takes the other replies for
+ * those of later requests.
+ */
+export const sendingVariable = (variable: Variable | null): { env?: Record<string, string> } =>
+  variable === null ? {} : { env: { [variable.name]: variable.value } };
+
+/** Starts a command. Rejects when the connection is lost, or the server refuses the command or the variable. */
 export function start(
   client: Client,
   closed: Promise<string>,
   command: string,
-  env: Readonly<Record<string, string>> = {},
+  variable: Variable | null = null,
 ): Promise<OpenedCommand> {
   return new Promise((resolve, reject) => {
     const stopWatching = watchClose(closed, (reason) => reject(new Error(reason)));
     try {
-      client.exec(command, { env: { ...env } }, (error, channel) => {
+      client.exec(command, sendingVariable(variable), (error, channel) => {
         stopWatching();
         if (error !== undefined) {
           reject(describeRefusal(error, 'The host refuses to run commands'));

@@ -1,5 +1,5 @@
 /** Verifies the certificate of a server as ssh(1) does (PROTOCOL.certkeys of OpenSSH). */
-import { createPublicKey, verify, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, verify, type webcrypto } from 'node:crypto';
 import { type Certificate, isValid } from './certificates.ts';
 import { allowsSignature } from './key-policy.ts';
 import { matchesList } from './patterns.ts';
@@ -23,7 +23,7 @@ function isSignedByAuthority({ authority, signature, signed }: Certificate): boo
   const keyType = key.string().toString();
   const algorithm = proof.string().toString();
   const encode = (bytes: Buffer): string => bytes.toString('base64url');
-  const check = (hash: string | null, jwk: JsonWebKey, bytes: Buffer): boolean =>
+  const check = (hash: string | null, jwk: webcrypto.JsonWebKey, bytes: Buffer): boolean =>
     verify(hash, signed, { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' }, bytes);
 
   if (keyType === 'ssh-rsa' && /^rsa-sha2-(?:256|512)$/.test(algorithm)) {

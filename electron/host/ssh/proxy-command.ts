@@ -27,6 +27,7 @@ export function runProxyCommand(command: string): ProxyCommand {
   });
   let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-MAX_WORDS)));
+  // @ts-expect-error Node accepts a pair of its own streams, but @types/node 26 declares only web streams.
   const stream = Duplex.from({ readable: child.stdout, writable: child.stdin });
   // ssh2 handles errors only while it uses the stream.
   stream.on('error', () => undefined);

@@ -3,13 +3,11 @@ import type { Client, ClientChannel } from 'ssh2';
 import type { Readable } from 'node:stream';
 import { forAnyShell } from '../../../agent/os/sudo.ts';
 import type { TerminalSize } from '../api.ts';
-import { describeRefusal, finish, lossOf, start } from './command.ts';
+import { describeRefusal, finish, lossOf, sendingVariable, start, type Variable } from './command.ts';
 import { watchClose } from './watch-close.ts';
 
 // Chooses the language and character set of a shell on a host. Without UTF-8, its programs would garble umlauts and
 // line-drawing characters.
-
-type Locale = Readonly<Record<string, string>>;
 
 /** Prints the character set that a login shell has. musl has no locale(1). */
 const CHARACTER_SET = `sh -lc 'locale charmap 2>/dev/null || echo "\${LC_ALL:-\${LC_CTYPE:-$LANG}}"' </dev/null`;
@@ -17,18 +15,16 @@ const CHARACTER_SET = `sh -lc 'locale charmap 2>/dev/null || echo "\${LC_ALL:-\$
 const ANSWERS_WITHIN_MS = 3000;
 const FALLBACK = 'C.UTF-8';
 
-/** Most systems have ssh send these variables (`SendEnv LANG LC_*` in ssh_config). */
-const localeOf = (env: NodeJS.ProcessEnv): Locale =>
-  Object.fromEntries(
-    Object.entries(env).flatMap(([name, value]) =>
-      /^(LANG|LC_[A-Z]+)$/.test(name) && value !== undefined && value !== '' ? [[name, value]] : [],
-    ),
-  );
+/** Most systems have ssh send the locale (`SendEnv LANG LC_*` in ssh_config). Only one variable can be sent. */
+function localeOf(env: NodeJS.ProcessEnv): Variable | null {
+  const name = ['LC_ALL', 'LANG', 'LC_CTYPE'].find((one) => env[one]);
+  return name === undefined ? null : { name, value: env[name] ?? '' };
+}
 
 interface ShellLocale {
-  /** The variables to send. */
-  readonly env: Locale;
-  /** The host ignores variables and has no UTF-8 by itself, so that the command has to set this; null otherwise. */
+  /** A variable that the host accepts. */
+  readonly variable: Variable | null;
+  /** The host refuses variables and has no UTF-8 by itself, so that the command has to set this; null otherwise. */
   readonly inCommand: string | null;
 }
 
@@ -36,27 +32,23 @@ interface ShellLocale {
  * Chooses this computer's locale where the host has it, as ssh does. Otherwise takes that of the host, or else one that every
  * host has.
  */
-async function chooseLocale(client: Client, closed: Promise<string>, own: Locale): Promise<ShellLocale> {
-  const candidates: Locale[] = [{}, { LANG: FALLBACK }];
-  for (const env of Object.keys(own).length === 0 ? candidates : [own, ...candidates]) {
-    const isUtf8 = await hasUtf8(client, closed, env);
+async function chooseLocale(client: Client, closed: Promise<string>, own: Variable | null): Promise<ShellLocale> {
+  for (const variable of new Set([own, null, { name: 'LANG', value: FALLBACK }])) {
     // A host that is too slow to answer once is not asked again.
-    if (isUtf8 === null) return { env: own, inCommand: null };
-    if (isUtf8) return { env, inCommand: null };
+    const isUtf8 = await hasUtf8(client, closed, variable);
+    if (isUtf8 !== false) return { variable, inCommand: null };
   }
-  return { env: {}, inCommand: FALLBACK };
+  return { variable: null, inCommand: FALLBACK };
 }
 
-/** Null when the host does not answer in time. */
-async function hasUtf8(client: Client, closed: Promise<string>, env: Locale): Promise<boolean | null> {
-  try {
-    const running = await start(client, closed, CHARACTER_SET, env);
-    const timer = setTimeout(() => running.close(), ANSWERS_WITHIN_MS);
-    const { stdout } = await finish(running, closed).finally(() => clearTimeout(timer));
-    return /utf-?8\s*$/i.test(stdout);
-  } catch {
-    return null;
-  }
+/** False also when the host refuses the variable. Null when the host does not answer in time. */
+async function hasUtf8(client: Client, closed: Promise<string>, variable: Variable | null): Promise<boolean | null> {
+  const running = await start(client, closed, CHARACTER_SET, variable).catch(() => null);
+  if (running === null) return variable === null ? null : false;
+  const timer = setTimeout(() => running.close(), ANSWERS_WITHIN_MS);
+  const done = await finish(running, closed).catch(() => null);
+  clearTimeout(timer);
+  return done === null ? null : /utf-?8\s*$/i.test(done.stdout);
 }
 
 export interface Terminal {
@@ -87,7 +79,7 @@ export async function openTerminal(
   asRoot: boolean,
   program: string | null = null,
 ): Promise<Terminal> {
-  const { env, inCommand } = await chooseLocale(client, connectionClosed, localeOf(process.env));
+  const { variable, inCommand } = await chooseLocale(client, connectionClosed, localeOf(process.env));
   const language = inCommand === null ? '' : `export LANG=${inCommand}; `;
   // shellcheck allow unquoted program: It is a command of the driver, with its arguments.
   const shell = program !== null ? `exec ${asRoot ? 'sudo ' : ''}${program}` : asRoot ? ROOT_SHELL : 'exec "$SHELL" -l';
@@ -101,8 +93,8 @@ export async function openTerminal(
       else reject(describeRefusal(error, 'The host could not open a terminal'));
     };
     try {
-      if (command === null) client.shell(pty, { env: { ...env } }, opened);
-      else client.exec(command, { pty, env: { ...env } }, opened);
+      if (command === null) client.shell(pty, sendingVariable(variable), opened);
+      else client.exec(command, { pty, ...sendingVariable(variable) }, opened);
     } catch (error) {
       reject(error as Error);
     }

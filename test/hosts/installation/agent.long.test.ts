@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import { buildAgentBundle } from '../../../build/agent-bundle.ts';
 import { buildAgentPackage } from '../../../build/agent-package.ts';
-import { removeAgent } from '../../../electron/host/agent/bootstrap.ts';
+import { bootstrapAgent, removeAgent } from '../../../electron/host/agent/bootstrap.ts';
 import { otherAgent } from '../../node/installation/broken-agent.ts';
 import { appOn, connect, installAgent, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
@@ -88,6 +88,23 @@ describe('the agent on a real host', { skip: whyNoHosts() }, () => {
       await host.run('test -e /etc/pve/there');
       await servesMetrics();
     });
+  });
+
+  test('installs libatomic where it is missing, and starts nothing without it', async (t) => {
+    const connection = await connect(lab, host);
+    assert.ok(connection.ok, JSON.stringify(connection));
+    t.after(() => connection.value.close());
+    const install = async () => bootstrapAgent(connection.value, await presentAgent(), () => undefined);
+    await host.run('dpkg --purge libatomic1 && mv /etc/apt/sources.list /root');
+    const refused = await install().finally(() => host.run('mv /root/sources.list /etc/apt'));
+    assert.match(refused.ok ? '' : refused.error, /needs libatomic.*"apt-get install libatomic1"/);
+    await host.run('test ! -e /var/lib/ringmaster/current && test ! -e /etc/systemd/system/ringmaster-pmxcfs.service');
+
+    const installed = await install();
+    assert.ok(installed.ok, JSON.stringify(installed));
+    assert.deepEqual(installed.value.notes, ['The package libatomic1 was installed, because the agent needs it.']);
+    await host.run('systemctl is-active ringmaster-pmxcfs && pvecm --version');
+    await removeAgent(connection.value, false);
   });
 
   test('says in the app what does not work on another distribution', async () => {

@@ -40,6 +40,8 @@ const PACKAGES = [
   'nftables',
   'procps',
   'less',
+  // Saves each host the download when it gets the agent. installation/agent.long.test.ts removes it.
+  'libatomic1',
 ];
 
 /** Resolves to its directory, which is read-only to callers. Makes it when it is missing or damaged: that takes minutes. */

@@ -4,7 +4,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, realpathSync, writeFileSy
 import { join } from 'node:path';
 import { command, ownEnvironment } from './npm-package-suite.ts';
 
-/** Node 24 dies at its start under Wine 8. */
+/** Node 24 and newer abort at their start under Wine 8, where V8 cannot reserve its address space. */
 export const NODE_FOR_WINE = '22.24.0';
 
 /** Wine shows the root of this machine as the drive Z. */

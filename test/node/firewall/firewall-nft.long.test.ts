@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compileHere } from '../../../agent/changes/firewall/compile.ts';
 import { MACROS } from '../../../agent/core/firewall/conf/index.ts';
 import { clusterRulesText } from '../../../agent/core/firewall/rules/nft-text.ts';
@@ -103,9 +103,9 @@ function rulesOfRest(texts: { readonly cluster: string; readonly host: string })
   return rulesOfRest({ ...texts, [key]: rest.join('\n') });
 }
 
-test('what passes our check passes nft -c', { skip: whyNoLab }, () => {
+test('what passes our check passes nft -c', { skip: whyNoLab }, async () => {
   let fromFiles = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(files, (texts) => {
       const input = rulesOfRest(texts) + clusterRulesText({ ...AROUND, loggedIn: [] });
       assert.doesNotMatch(input, /SPOILT/i);

@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HostApp } from '../../../electron/host/app.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { GuestNodes, whyNoGuests } from '../guest-nodes.ts';
@@ -166,8 +166,8 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
   after(() => lab.remove());
 
   for (let seed = 1; seed <= Number(process.env['GUEST_SEEDS'] ?? 1); seed++)
-    test(`nothing is lost that nobody asked to delete, seed ${seed}`, () => {
-      const dice = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: STEPS * 10 });
+    test(`nothing is lost that nobody asked to delete, seed ${seed}`, async () => {
+      const dice = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: STEPS * 10 });
       const pick = <T>(among: readonly T[]): T | undefined => among[(dice.pop() ?? 0) % among.length];
       const backups: Backup[] = [];
       const history: string[] = [];

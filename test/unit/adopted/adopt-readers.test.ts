@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { managerOfHost } from '../../../agent/core/health/observation/host-state.ts';
 import {
   knetLinks,
@@ -258,8 +258,8 @@ describe('answers of a host', () => {
     const texts = questions.map(({ name }) => textOf(readSections(printed, '=m='), name));
     assert.deepEqual(texts, ['a\n', 'b1\nb2\n', 'c\n']);
   });
-  test('whatever a host says, no reader throws', () => {
-    fc.assert(
+  test('whatever a host says, no reader throws', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.string(), fc.constantFrom(said, recorded('knet.quorum-s'), recorded('knet.cfg-s'))),
         fc.nat(),

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BackendApi } from '../../../electron/host/api.ts';
 import { emptyEventLog } from '../../../electron/host/event-log.ts';
 import { calls } from '../../../electron/host/calls/all-calls.ts';
@@ -58,7 +58,7 @@ describe('what a page may ask', () => {
     const api = new Proxy({} as BackendApi, { get: () => () => Promise.resolve((reached += 1)) });
     const checked = checkedApi(api);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...(Object.keys(calls) as (keyof BackendApi)[])),
         fc.array(fc.anything()),
         async (name, given) => {

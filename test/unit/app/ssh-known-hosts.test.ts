@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   fingerprintOf,
   hostLabel,
@@ -98,7 +98,7 @@ describe('known_hosts', () => {
   });
   test('the app can read the line that it writes', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.ipV4(),
         fc.integer({ min: 1, max: 65535 }),
         fc.uint8Array({ minLength: 8 }),
@@ -111,7 +111,7 @@ describe('known_hosts', () => {
     );
   });
   test('no text makes the reader throw', async () => {
-    await fc.assert(fc.asyncProperty(fc.string(), async (text) => (await judge(text, 'pve1', ed)) === 'unknown'));
+    await fc.assert(fc.property(fc.string(), async (text) => (await judge(text, 'pve1', ed)) === 'unknown'));
   });
   test('fingerprints look as ssh-keygen prints them', () => {
     assert.match(fingerprintOf(ed), /^SHA256:[A-Za-z0-9+/]{43}$/);
@@ -131,9 +131,9 @@ test('a known_hosts beyond the limit is refused with the way out, before any con
   assert.ok(opened.error.reason.endsWith(`ssh-keygen -R HOST -f ${quote(file)}`), opened.error.reason);
 });
 
-test('a script survives every shell', () => {
+test('a script survives every shell', async () => {
   const run = (script: string): string => execFileSync('sh', ['-c', forAnyShell(script)], { encoding: 'utf8' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const printable = text.replaceAll('\0', '');
       return run(`printf %s ${quote(printable)}`) === printable.toWellFormed();

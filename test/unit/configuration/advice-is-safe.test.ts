@@ -1,7 +1,7 @@
 /** Follows each piece of advice on timers, as it is printed, on generated clusters with sbd, a QDevice and Pacemaker. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   applyEdits,
   reviewChange,
@@ -20,10 +20,19 @@ import { answersOf, fencedClusters, follow, listHarms, withQDevice, type FencedC
 import { confOf, factsOf } from './sample-designs.ts';
 
 /** `verify` returns the rules whose advice it has followed. Each of `rules` must occur, so that no rule escapes the generator. */
-function forAllClusters(numRuns: number, rules: readonly string[], verify: (cluster: FencedCluster) => string[]): void {
+async function forAllClusters(
+  numRuns: number,
+  rules: readonly string[],
+  verify: (cluster: FencedCluster) => string[],
+): Promise<void> {
   const followed = new Set<string>();
   const property = fc.property(fencedClusters, (cluster) => verify(cluster).forEach((rule) => followed.add(rule)));
-  fc.assert(property, { seed: 7, numRuns, endOnFailure: true, includeErrorInReport: true });
+  await fc.assert(property, {
+    seed: 7,
+    numRuns,
+    endOnFailure: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+  });
   assert.deepEqual(
     rules.filter((rule) => !followed.has(rule)),
     [],
@@ -63,8 +72,8 @@ const TIMER_FINDINGS = [
   'fencing-timeout',
 ];
 
-test('the advice of the health check ends its finding and does no harm, alone and in any order', () => {
-  forAllClusters(70, [...TIMER_FINDINGS, 'no-fencing'], (cluster) => {
+test('the advice of the health check ends its finding and does no harm, alone and in any order', async () => {
+  await forAllClusters(70, [...TIMER_FINDINGS, 'no-fencing'], (cluster) => {
     const before = checkHealth(cluster);
     const advised = before.filter(({ id }) => TIMER_FINDINGS.includes(id));
     const textOf = ({ remedy }: Finding): string =>
@@ -100,7 +109,7 @@ const listErrors = (problems: readonly Diagnostic[]): string[] =>
     severity === 'error' || (severity === 'warning' && rule === 'consensus-below-token') ? message : [],
   );
 
-test('the advice of every platform ends its finding and does no harm', () => {
+test('the advice of every platform ends its finding and does no harm', async () => {
   const rules = [
     'sbd-watchdog',
     'sbd-startmode',
@@ -111,7 +120,7 @@ test('the advice of every platform ends its finding and does no harm', () => {
     'join',
   ];
   const tried = new Set<string>();
-  forAllClusters(
+  await forAllClusters(
     20,
     rules.map((rule) => `profile-${rule}`),
     (cluster) => {
@@ -144,8 +153,8 @@ test('the advice of every platform ends its finding and does no harm', () => {
   );
 });
 
-test('the advice on an edit does no harm, and the edit passes afterwards', () => {
-  forAllClusters(80, ['dependent-timers', 'watchdog'], (cluster) => {
+test('the advice on an edit does no harm, and the edit passes afterwards', async () => {
+  await forAllClusters(80, ['dependent-timers', 'watchdog'], (cluster) => {
     const { conf, nodes } = cluster;
     const slower = setValue(setValue(conf, 'totem', 'token', '40000'), 'totem', 'consensus', '60000');
     const longerSync = conf.includes('sync_timeout')
@@ -165,8 +174,8 @@ test('the advice on an edit does no harm, and the edit passes afterwards', () =>
   });
 });
 
-test('the advice to disable sbd names the properties that Pacemaker reads', () => {
-  forAllClusters(40, ['watchdog'], (cluster) => {
+test('the advice to disable sbd names the properties that Pacemaker reads', async () => {
+  await forAllClusters(40, ['watchdog'], (cluster) => {
     const { problems } = reviewChange(setValue(cluster.conf, 'totem', 'join', '60'), readFacts(cluster));
     const found = problems.find(({ rule }) => rule === 'watchdog');
     if (found === undefined) return [];
@@ -178,8 +187,8 @@ test('the advice to disable sbd names the properties that Pacemaker reads', () =
   });
 });
 
-test('design advice has no fix that sbd forbids', () => {
-  const [cluster] = fc.sample(
+test('design advice has no fix that sbd forbids', async () => {
+  const [cluster] = await fc.sample(
     fencedClusters.filter(({ disks, nodes }) => disks.length === 0 && (nodes[2]?.settings ?? null) !== null),
     { seed: 7, numRuns: 1 },
   );

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { decodeHTML } from 'entities';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { marked } from 'marked';
 import {
   buildChangeReport,
@@ -142,7 +142,7 @@ test('markup in names, values and comments stays text', () => {
   assert.doesNotMatch(plain.html, /(?:src|href)=|url\(|<script|<link/);
 });
 
-test('git apply turns the old file into the new one with the diff', (t) => {
+test('git apply turns the old file into the new one with the diff', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'ringmaster-diff-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const lines = THREE.trimEnd().split('\n');
@@ -159,7 +159,7 @@ test('git apply turns the old file into the new one with the diff', (t) => {
     const { stderr } = spawnSync('git', ['apply', '-'], { cwd: directory, input, encoding: 'utf8' });
     assert.equal(readFileSync(join(directory, 'file'), 'utf8'), after, `${stderr}${input}`);
   };
-  fc.assert(fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), check), { seed: 1, numRuns: 40 });
+  await fc.assert(fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), check), { seed: 1, numRuns: 40 });
 });
 
 test('a config_version that does not rise is reported, with a fix', () => {

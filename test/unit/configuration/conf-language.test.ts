@@ -1,7 +1,7 @@
 /** Parsing, checking, editing, formatting and merging a corosync.conf. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   addNode,
   applyEdits,
@@ -57,8 +57,8 @@ const line = fc.oneof(
 const text = fc.array(line, { maxLength: 40 }).map((lines) => lines.join('\n'));
 
 describe('reading', () => {
-  test('parsing and printing returns any text byte for byte, and no function throws', () => {
-    fc.assert(
+  test('parsing and printing returns any text byte for byte, and no function throws', async () => {
+    await fc.assert(
       fc.property(fc.oneof(text, fc.string()), fc.nat(50), fc.nat(30), (any, at, column) => {
         assert.equal(print(parse(any)), any);
         model(parse(any));
@@ -85,8 +85,8 @@ describe('reading', () => {
         assert.equal(results(shape, name), results(shape, 'unheard_of'), `${name} in ${shape}`);
   });
 
-  test('every finding is at a place within the text', () => {
-    fc.assert(
+  test('every finding is at a place within the text', async () => {
+    await fc.assert(
       fc.property(text, (any) => {
         const lines = any.split('\n');
         for (const one of diagnose(any)) {
@@ -262,12 +262,12 @@ describe('completion and hover', () => {
 });
 
 describe('formatting', () => {
-  test('keeps every word, and changes nothing the second time', () => {
+  test('keeps every word, and changes nothing the second time', async () => {
     assert.equal(
       format('# head\n\n\ntotem{\n\n  version:2\n interface {\nlinknumber:0\n}\n\n}\nquorum {\n}\n\n\n'),
       '# head\n\ntotem {\n  version: 2\n  interface {\n    linknumber: 0\n  }\n}\n\nquorum {\n}\n',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, (any) => {
         const once = format(any);
         assert.equal(format(once), once);
@@ -340,8 +340,8 @@ describe('merging', () => {
     );
   });
 
-  test('when one side is unchanged, the other one is the result', () => {
-    fc.assert(
+  test('when one side is unchanged, the other one is the result', async () => {
+    await fc.assert(
       fc.property(text, text, (base, other) => {
         const plain = (any: string): string => any.replaceAll('config_version', 'config-version');
         assert.deepEqual(mergeConf(plain(base), plain(base), plain(other)), { ok: true, value: plain(other) });

@@ -1,7 +1,7 @@
 /** The lines in which two texts differ, and the edits that lead from one to the other. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { addInterface, addNode, applyEdits, removeNode, setValue, TEMPLATES } from '../../../agent/core/conf/index.ts';
 import { editsBetween, lineChanges } from '../../../agent/core/conf/line-changes.ts';
 
@@ -9,11 +9,11 @@ const THREE = TEMPLATES[1]?.text ?? '';
 const firstLines = (after: string): string[] =>
   lineChanges(THREE, after).map(({ mark, before, after: now }) => `${mark} ${(now[0] ?? before[0] ?? '').trim()}`);
 
-test('the edits between any two texts make the second from the first, and keep its line ends', () => {
+test('the edits between any two texts make the second from the first, and keep its line ends', async () => {
   const lines = fc.array(fc.constantFrom('', 'node {', '}', '  name: a', '  name: b', 'name:', '# é😀'), {
     maxLength: 12,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, fc.constantFrom('\n', '\r\n'), (one, other, end) => {
       const before = one.join(end);
       const made = applyEdits(before, editsBetween(before, other.join('\n')));

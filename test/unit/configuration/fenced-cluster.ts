@@ -3,7 +3,7 @@
  * Its rules are those of sbd-inquisitor.c and sbd-cluster.c (sbd 1.5.2), and of lib/common/watchdog.c and options.c (Pacemaker 3.0.2).
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { newConf, setValue } from '../../../agent/core/conf/index.ts';
 import { listed, type Answers } from '../health/checked-cluster.ts';
 

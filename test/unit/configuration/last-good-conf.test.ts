@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   chooseConf,
   faultOfStarts,
@@ -122,9 +122,9 @@ describe('what a node remembers', () => {
   });
 });
 
-test('two versions can both have quorum exactly where two groups without a common node exist', () => {
+test('two versions can both have quorum exactly where two groups without a common node exist', async () => {
   const votes = fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(votes, votes, (old, present) => {
       const text = (all: readonly number[]): string =>
         `nodelist {\n${all.map((one, index) => `node {\nnodeid: ${index + 1}\nquorum_votes: ${one}\n}`).join('\n')}\n}\n`;

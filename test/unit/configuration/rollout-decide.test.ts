@@ -1,7 +1,7 @@
 /** The next step of a node in a rollout. How whole clusters come through one is in test/sim/rollout. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rollbackCauseIn } from '../../../agent/core/health/older-findings.ts';
 import { nextStep, steer, steered, type SeenRollout } from '../../../agent/rollout/decide.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
@@ -70,8 +70,8 @@ const SEEN: SeenRollout = {
 const outcome = { kind: 'confirmed', reason: '', by: 'a', atMs: 1 } as const;
 
 describe('a node with a file on trial', () => {
-  test('rolls back when its own clock says so, whatever else it sees', () => {
-    fc.assert(
+  test('rolls back when its own clock says so, whatever else it sees', async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           stage: fc.nat(3),

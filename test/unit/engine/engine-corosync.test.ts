@@ -1,7 +1,7 @@
 /** The parts of the Corosync engine that need no running Corosync. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { Assembly, Outbox, piecesOf } from '../../../agent/engine/corosync/outbox.ts';
 import { CS } from '../../../agent/engine/corosync/corosync-calls.ts';
@@ -13,8 +13,8 @@ const ONE = nodeId(1);
 const TWO = nodeId(2);
 const joined = ([kind, bytes]: readonly [Uint8Array, Uint8Array]): Uint8Array => Buffer.concat([kind, bytes]);
 
-test('a message of any size is the same after it was split and joined', () => {
-  fc.assert(
+test('a message of any size is the same after it was split and joined', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.integer({ min: 2, max: 100 }), (payload, largest) => {
       const assembly = new Assembly();
       const pieces = piecesOf(payload, largest).map(joined);

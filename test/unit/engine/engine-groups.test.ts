@@ -1,7 +1,7 @@
 /** Process groups of three nodes over one total order. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DATA, groupMessage } from '../../../agent/engine/bundled/group-messages.ts';
 import { Groups, type GroupEvent } from '../../../agent/engine/bundled/groups.ts';
 import { nodeId, type NodeId, type RingId } from '../../../agent/core/totem/ids.ts';
@@ -129,8 +129,8 @@ describe('groups', () => {
     assert.deepEqual(wire.take(A), ['{1} + -2', '{1 2} +2 -']);
   });
 
-  test('random bytes from the ring never throw', () => {
-    fc.assert(
+  test('random bytes from the ring never throw', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), (payloads) => {
         const groups = new Groups(A);
         groups.view({ representative: A, sequence: 4 }, [A, B]);

@@ -42,7 +42,7 @@ describe('the socket of the engine', () => {
       // Sends values that are deliberately not always calls.
       const socket = connect(path, () => socket.write(frameOf(value as EngineRequest)));
       const reader = new FrameReader();
-      socket.on('data', (chunk) => {
+      socket.on('data', (chunk: Buffer) => {
         for (const event of reader.read(chunk) as Generator<EngineEvent>) {
           if (event.kind !== 'answer') continue;
           resolve(event);

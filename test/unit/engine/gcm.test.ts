@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cryptoKey } from '../../../agent/engine/bundled/cipher.ts';
 import { gcmKey } from '../../../agent/engine/bundled/gcm.ts';
 import { TAG_BYTES } from '../../../agent/core/totem/security/cluster-key.ts';
@@ -15,8 +15,8 @@ describe('a packet that one of them has sealed', () => {
     ['aes-192-gcm', 24],
     ['aes-256-gcm', 32],
   ] as const)
-    test(`is the same as that of the other, and is opened by both (${algorithm})`, () => {
-      fc.assert(
+    test(`is the same as that of the other, and is opened by both (${algorithm})`, async () => {
+      await fc.assert(
         fc.property(
           bytes(keyBytes),
           bytes(12),

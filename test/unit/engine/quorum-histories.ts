@@ -1,5 +1,5 @@
 /** Random clusters with all options of votequorum(5), and random histories of them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quorumSettingsOf, type QuorumSettings } from '../../../agent/core/quorum/quorum.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { QuorumCluster, type Group } from './quorum-cluster.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeQuorumMessage, encodeQuorumMessage, type QuorumMessage } from '../../../agent/core/quorum/messages.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 
@@ -27,16 +27,16 @@ const message: fc.Arbitrary<QuorumMessage> = fc.oneof(
 );
 
 describe('messages about votes', () => {
-  test('can be encoded and decoded', () => {
-    fc.assert(
+  test('can be encoded and decoded', async () => {
+    await fc.assert(
       fc.property(message, (given) => {
         assert.deepEqual(decodeQuorumMessage(encodeQuorumMessage(given)), { ok: true, value: given });
       }),
     );
   });
 
-  test('are refused if they are truncated or too long', () => {
-    fc.assert(
+  test('are refused if they are truncated or too long', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (given, where) => {
         const bytes = encodeQuorumMessage(given);
         assert.equal(decodeQuorumMessage(bytes.subarray(0, where % bytes.length)).ok, false);
@@ -45,8 +45,8 @@ describe('messages about votes', () => {
     );
   });
 
-  test('random bytes never throw', () => {
-    fc.assert(
+  test('random bytes never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), (bytes) => {
         const decoded = decodeQuorumMessage(bytes);
         if (decoded.ok) assert.deepEqual(encodeQuorumMessage(decoded.value), bytes);

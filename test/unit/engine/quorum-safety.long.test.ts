@@ -1,7 +1,7 @@
 /** Promises that hold for every history and all options. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quorumSettingsOf } from '../../../agent/core/quorum/quorum.ts';
 import { rulesOf } from '../../../agent/core/quorum/settings.ts';
 import { QuorumCluster } from './quorum-cluster.ts';
@@ -11,8 +11,8 @@ const RUNS = { numRuns: 2000 };
 const history = fc.array(event, { minLength: 4, maxLength: 40 });
 
 describe('in every history of every cluster', () => {
-  test('two disjoint views never both have quorum', () => {
-    fc.assert(
+  test('two disjoint views never both have quorum', async () => {
+    await fc.assert(
       fc.property(settings, fc.boolean(), history, (chosen, whole, events) => {
         const cluster = whole ? formed(chosen) : new QuorumCluster(chosen);
         for (const one of events) {
@@ -24,8 +24,8 @@ describe('in every history of every cluster', () => {
     );
   });
 
-  test('the members of a decided view agree on every number', () => {
-    fc.assert(
+  test('the members of a decided view agree on every number', async () => {
+    await fc.assert(
       fc.property(settings, fc.boolean(), history, fc.array(fc.nat(1), { minLength: 6, maxLength: 6 }), (...given) => {
         const [chosen, whole, events, sides] = given;
         const cluster = whole ? formed(chosen) : new QuorumCluster(chosen);
@@ -41,8 +41,8 @@ describe('in every history of every cluster', () => {
     );
   });
 
-  test('at least the present votes are expected, and without votes there is no quorum', () => {
-    fc.assert(
+  test('at least the present votes are expected, and without votes there is no quorum', async () => {
+    await fc.assert(
       fc.property(settings, history, (chosen, events) => {
         const cluster = formed(chosen);
         for (const one of events) {
@@ -58,8 +58,8 @@ describe('in every history of every cluster', () => {
     );
   });
 
-  test('all nodes together have quorum, unless more votes are expected than exist', () => {
-    fc.assert(
+  test('all nodes together have quorum, unless more votes are expected than exist', async () => {
+    await fc.assert(
       fc.property(settings, history, (chosen, events) => {
         const { allVotes, configured } = rulesOf(chosen);
         fc.pre(allVotes > 0 && configured === allVotes);
@@ -77,8 +77,8 @@ describe('in every history of every cluster', () => {
     );
   });
 
-  test('without options a majority of the votes has quorum at once, before any report', () => {
-    fc.assert(
+  test('without options a majority of the votes has quorum at once, before any report', async () => {
+    await fc.assert(
       fc.property(settings, history, (given, events) => {
         const chosen = quorumSettingsOf(given.votes, { expectedVotes: given.expectedVotes });
         const cluster = new QuorumCluster(chosen);

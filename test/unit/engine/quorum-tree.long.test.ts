@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quorumStatus } from '../../../agent/core/quorum/quorum.ts';
 import { votesOf } from '../../../agent/core/quorum/settings.ts';
 import { treeVotes } from '../../../agent/core/quorum/tree-votes.ts';
@@ -90,17 +90,19 @@ const nothingIsLost = (hasTree: boolean) =>
   });
 
 describe('in every history of every cluster', () => {
-  test('a part with quorum has the latest confirmed write, and only one part has quorum', () => {
-    fc.assert(nothingIsLost(true), { numRuns: 10_000 });
+  test('a part with quorum has the latest confirmed write, and only one part has quorum', async () => {
+    await fc.assert(nothingIsLost(true), { numRuns: 10_000 });
   });
 
-  test('the histories show it: votes that do not follow the tree lose a write', () => {
-    const found = fc.check(nothingIsLost(false), { numRuns: 20_000, seed: 1, endOnFailure: true });
-    assert.match(String(found.errorInstance), /quorum without the latest write/);
+  test('the histories show it: votes that do not follow the tree lose a write', async () => {
+    await assert.rejects(
+      fc.assert(nothingIsLost(false), { numRuns: 20_000, seed: 1, endOnFailure: true }),
+      (error: Error) => /quorum without the latest write/.test(String(error.cause)),
+    );
   });
 
-  test('where every node has the tree before the next fault, the same parts have quorum as without a tree', () => {
-    fc.assert(
+  test('where every node has the tree before the next fault, the same parts have quorum as without a tree', async () => {
+    await fc.assert(
       fc.property(settings, fc.array(event, { minLength: 4, maxLength: 40 }), (given, events) => {
         // allow_downscale is left out: when nodes leave in the orderly way, their writes need more of the other nodes.
         const chosen = { ...given, allowDownscale: false };

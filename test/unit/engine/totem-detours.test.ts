@@ -1,7 +1,7 @@
 /** Tests how nodes forward packets for each other, and how they choose the path. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
 import {
   CARRIED_OVERHEAD,
@@ -19,8 +19,8 @@ const distance = fc.record({ node, hops, through: fc.option(node) }, { noNullPro
 const distances = fc.record({ asks: fc.boolean(), payload: fc.nat(0xffff), list: fc.array(distance) });
 
 describe('packets for other nodes', () => {
-  test('are decoded as they were encoded', () => {
-    fc.assert(
+  test('are decoded as they were encoded', async () => {
+    await fc.assert(
       fc.property(carried, distances, (one, two) => {
         const read = decodeHelp(encodeCarried(one));
         assert.ok(read?.kind === 'carried');
@@ -33,8 +33,8 @@ describe('packets for other nodes', () => {
     );
   });
 
-  test('random bytes after each head never throw', () => {
-    fc.assert(
+  test('random bytes after each head never throw', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 15 }), fc.uint8Array({ maxLength: 80 }), (head, bytes) => {
         decodeHelp(Uint8Array.of(head, ...bytes));
       }),

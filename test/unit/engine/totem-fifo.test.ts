@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Fifo } from '../../../agent/core/totem/fifo.ts';
 
-test('a queue returns the same items as an array, over thousands of operations', () => {
-  fc.assert(
+test('a queue returns the same items as an array, over thousands of operations', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: -900, max: 1000 }), { maxLength: 30 }), (steps) => {
       const queue = new Fifo<number>();
       const model = [] as number[];

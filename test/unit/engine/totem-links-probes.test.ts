@@ -1,7 +1,7 @@
 /** Encoding and decoding the probes of the links. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { decodeProbe, encodeProbe, isProbe, MIN_ASK_SIZE, type Probe } from '../../../agent/core/totem/links/probe.ts';
 import { LinkNetwork } from './totem-links-network.ts';
@@ -19,8 +19,8 @@ const probe: fc.Arbitrary<Probe> = fc.oneof(
 );
 
 describe('probes', () => {
-  test('every probe is decoded as it was encoded', () => {
-    fc.assert(
+  test('every probe is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(probe, (sent) => {
         const bytes = encodeProbe(sent);
         assert.equal(isProbe(bytes), true);
@@ -33,10 +33,10 @@ describe('probes', () => {
     assert.equal(encodeProbe({ kind: 'answer', id: 1, sentAt: 2, bytes: 65_507 }).length, 17);
   });
 
-  test('random bytes never throw', () => {
+  test('random bytes never throw', async () => {
     const network = new LinkNetwork();
     network.start(1);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.integer({ min: 0, max: 9 }), (bytes, link) => {
         decodeProbe(bytes);
         const effects = network.of(1).receive(link, nodeId(2), bytes, 1);
@@ -47,8 +47,8 @@ describe('probes', () => {
     );
   });
 
-  test('a truncated probe is refused, or is a smaller ask', () => {
-    fc.assert(
+  test('a truncated probe is refused, or is a smaller ask', async () => {
+    await fc.assert(
       fc.property(probe, fc.nat(), (sent, cut) => {
         const bytes = encodeProbe(sent);
         const part = decodeProbe(bytes.subarray(0, cut % bytes.length));

@@ -1,7 +1,7 @@
 /** The choice of links, their health, multicast and path MTU. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { LinkNetwork, OVERHEAD, type Logged } from './totem-links-network.ts';
 
@@ -399,8 +399,8 @@ describe('two links, of which one dies and heals at any time', () => {
     ),
   });
 
-  test('a dead link is never used alone for longer than the ping timeout, and a healed one is used again', () => {
-    fc.assert(
+  test('a dead link is never used alone for longer than the ping timeout, and a healed one is used again', async () => {
+    await fc.assert(
       fc.property(scenario, ({ mode, seed, loss, delay, spells }) => {
         let state = seed;
         let lostAt = -Infinity;

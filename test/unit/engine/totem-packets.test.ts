@@ -1,7 +1,7 @@
 /** Encoding, decoding and packing the packets of the ring. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { clusterTag, decode, encode, type Packet } from '../../../agent/core/totem/packet.ts';
 import { Inbox, Outbox } from '../../../agent/core/totem/packing.ts';
@@ -66,8 +66,8 @@ const packet: fc.Arbitrary<Packet> = fc.oneof(
 const tag = clusterTag('prod');
 
 describe('packets', () => {
-  test('every packet is decoded as it was encoded', () => {
-    fc.assert(
+  test('every packet is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(packet, (sent) => {
         const received = decode(encode(sent, tag), tag);
         assert.deepEqual(structuredClone(received), structuredClone(sent));
@@ -75,12 +75,12 @@ describe('packets', () => {
     );
   });
 
-  test('a packet of another cluster is refused', () => {
-    fc.assert(fc.property(packet, (sent) => assert.equal(decode(encode(sent, tag), clusterTag('other')), null)));
+  test('a packet of another cluster is refused', async () => {
+    await fc.assert(fc.property(packet, (sent) => assert.equal(decode(encode(sent, tag), clusterTag('other')), null)));
   });
 
-  test('a truncated packet is refused, except a message, whose body has no length', () => {
-    fc.assert(
+  test('a truncated packet is refused, except a message, whose body has no length', async () => {
+    await fc.assert(
       fc.property(packet, fc.nat(), (sent, cut) => {
         const bytes = encode(sent, tag);
         const part = bytes.subarray(0, cut % bytes.length);
@@ -90,8 +90,8 @@ describe('packets', () => {
     );
   });
 
-  test('random bytes never throw, with a valid head or without', () => {
-    fc.assert(
+  test('random bytes never throw, with a valid head or without', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(5), (noise, kind) => {
         decode(noise, tag);
         const header = encode(
@@ -107,8 +107,8 @@ describe('packets', () => {
 });
 
 describe('packing', () => {
-  test('payloads of any size are unpacked whole and in order', () => {
-    fc.assert(
+  test('payloads of any size are unpacked whole and in order', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 3000 }), { maxLength: 12 }),
         fc.integer({ min: 80, max: 1400 }),

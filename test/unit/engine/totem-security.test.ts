@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHmac, hkdfSync } from 'node:crypto';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clusterKey } from '../../../agent/engine/bundled/cipher.ts';
 import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
 import { clusterTag } from '../../../agent/core/totem/packet.ts';
@@ -13,11 +13,11 @@ import { ReplayWindow, WINDOW } from '../../../agent/core/totem/security/peer.ts
 import { introduce, KEY, keyOf, life, ONE, said, sent, STRANGER, text, THREE, TWO } from './totem-security-nodes.ts';
 
 describe('a sealed payload', () => {
-  test('is decrypted as it was, whatever its bytes', () => {
+  test('is decrypted as it was, whatever its bytes', async () => {
     const speaker = life(TWO);
     const hearer = life(ONE);
     introduce(speaker, hearer, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9000 }), (payload) => {
         const datagram = speaker.seal(payload);
         assert.equal(datagram.length, payload.length + speaker.overhead);
@@ -73,8 +73,8 @@ describe('a sealed payload', () => {
 });
 
 describe('packets that overtake one another', () => {
-  test('are each accepted once, in any order', () => {
-    fc.assert(
+  test('are each accepted once, in any order', async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(Array.from({ length: 200 }, (_, at) => at)), (order) => {
         const speaker = life(TWO);
         const hearer = life(ONE);
@@ -99,9 +99,9 @@ describe('packets that overtake one another', () => {
     );
   });
 
-  test('the window gives the same answers as a set of all counters', () => {
+  test('the window gives the same answers as a set of all counters', async () => {
     const step = fc.oneof(fc.integer({ min: -40, max: 40 }), fc.integer({ min: -WINDOW - 50, max: WINDOW + 50 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 40 }), fc.array(step, { maxLength: 300 }), (start, steps) => {
         const window = new ReplayWindow(start);
         const taken = new Set<number>();
@@ -440,9 +440,9 @@ describe('strangers', () => {
 });
 
 describe('glued datagrams', () => {
-  test('are split where they were joined, with encryption or without', () => {
+  test('are split where they were joined, with encryption or without', async () => {
     const payloads = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(payloads, fc.boolean(), (parts, clear) => {
         const speaker = life(TWO, clear ? [] : [KEY]);
         const datagrams = parts.map((part) => speaker.seal(part));
@@ -464,8 +464,8 @@ describe('glued datagrams', () => {
     );
   });
 
-  test('no byte is lost, whatever the input', () => {
-    fc.assert(
+  test('no byte is lost, whatever the input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
         assert.deepEqual(Buffer.concat(splitDatagrams(noise)), Buffer.from(noise));
       }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { joinSmall } from '../../../agent/engine/bundled/udp/link-sockets.ts';
 
 const packet = fc
@@ -16,8 +16,8 @@ describe('small packets for one node', () => {
       [[1, 2, 3]],
     );
   });
-  test('keep their bytes and their order, and joined datagrams fit any network', () => {
-    fc.assert(
+  test('keep their bytes and their order, and joined datagrams fit any network', async () => {
+    await fc.assert(
       fc.property(fc.array(packet, { maxLength: 12 }), (packets) => {
         const joined = joinSmall(packets);
         assert.deepEqual(Buffer.concat(joined), Buffer.concat(packets));

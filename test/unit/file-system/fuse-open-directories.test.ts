@@ -1,7 +1,7 @@
 /** Tests which handle may use the kernel's cached listing of a directory, and that no listing is ever wrong. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OpenDirectories } from '../../../agent/pmxcfs/fuse/open-directories.ts';
 import { FOPEN, type DirectoryItem } from '../../../agent/pmxcfs/fuse/protocol.ts';
 
@@ -194,7 +194,7 @@ describe('the cached listing of a directory', () => {
     assert.deepEqual(names(99, PAGE), []);
   });
 
-  test('never shows a name twice and never misses one that stays, whatever readers and changes do at once', () => {
+  test('never shows a name twice and never misses one that stays, whatever readers and changes do at once', async () => {
     const act = fc.oneof(
       { weight: 2, arbitrary: fc.constant({ kind: 'open' } as const) },
       { weight: 12, arbitrary: fc.record({ kind: fc.constant('step' as const), who: fc.nat(7) }) },
@@ -209,7 +209,7 @@ describe('the cached listing of a directory', () => {
       },
     );
     const scenario = fc.array(act, { maxLength: 80 });
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, (acts) => {
         const kernel = new Kernel(['n0', 'n1', 'n2', 'n3', 'n4', 'n5', 'n6']);
         const named = (number: number | null): string | null => (number === null ? null : `n${number}`);

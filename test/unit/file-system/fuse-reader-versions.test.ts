@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Handles, type Handle } from '../../../agent/pmxcfs/fuse/handles.ts';
 import type { Attributes } from '../../../agent/pmxcfs/fuse/protocol.ts';
 import { ReaderVersions } from '../../../agent/pmxcfs/fuse/reader-versions.ts';
@@ -106,7 +106,7 @@ class Mount {
 const opened = (mount: Mount, pid: number): Handle => mount.open(pid) ?? assert.fail('it was replaced');
 
 describe('a file that is rewritten or replaced while it is read', () => {
-  test('is never cut off at the size of another version', () => {
+  test('is never cut off at the size of another version', async () => {
     const length = fc.integer({ min: 1, max: 300 });
     const who = fc.integer({ min: 0, max: 3 });
     const step = fc.oneof(
@@ -115,7 +115,7 @@ describe('a file that is rewritten or replaced while it is read', () => {
       fc.record({ kind: fc.constant('sync' as const), who }),
       { weight: 4, arbitrary: fc.record({ kind: fc.constant('reader' as const), who }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const mount = new Mount();
         /** Each looks the name up, opens the file, asks for the size and reads, one at a time; the last only looks. */

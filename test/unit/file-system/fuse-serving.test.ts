@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { initOut } from '../../../agent/pmxcfs/fuse/init.ts';
 import { ERRNO, O, OPCODE, SETATTR } from '../../../agent/pmxcfs/fuse/protocol.ts';
 import { PendingRequests } from '../../../agent/pmxcfs/fuse/pending-requests.ts';
@@ -290,8 +290,8 @@ describe('requests', () => {
     assert.deepEqual(mount.interrupted, [0n]);
   });
 
-  test('with any opcode and any bytes never throw and get at most one reply', () => {
-    fc.assert(
+  test('with any opcode and any bytes never throw and get at most one reply', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({

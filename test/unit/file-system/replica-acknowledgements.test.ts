@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   HistoryMarks,
   MemberAcks,
@@ -29,8 +29,8 @@ const applied: fc.Arbitrary<Applied> = fc.record({
 const some = fc.array(applied, { maxLength: 6 });
 
 describe('history marks', () => {
-  test('a history is confirmed only by one with the same operations up to that index', () => {
-    fc.assert(
+  test('a history is confirmed only by one with the same operations up to that index', async () => {
+    await fc.assert(
       fc.property(some, some, fc.nat(6), (ours, theirs, index) => {
         fc.pre(index <= theirs.length);
         const same = JSON.stringify(ours.slice(0, index)) === JSON.stringify(theirs.slice(0, index));
@@ -70,8 +70,8 @@ describe('history marks', () => {
     assert.equal(history.markAt(2), second);
   });
 
-  test('marks are non-negative safe integers, so that a message can carry them', () => {
-    fc.assert(
+  test('marks are non-negative safe integers, so that a message can carry them', async () => {
+    await fc.assert(
       fc.property(some, (all) => {
         const mark = historyOf(all).markAt(all.length);
         assert.ok(Number.isSafeInteger(mark) && mark >= 0);
@@ -151,8 +151,8 @@ describe('acknowledgements', () => {
       }),
     );
   });
-  test('the sender and the members that acknowledge at once are always a majority', () => {
-    fc.assert(
+  test('the sender and the members that acknowledge at once are always a majority', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 6 }), fc.nat(), fc.nat(), (list, from, needed) => {
         const members = list.map((_, at) => nodeId(at + 1));
         const votes = new Map(members.map((node, at) => [node, list[at] ?? 0]));

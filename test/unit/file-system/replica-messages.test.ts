@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planEpoch } from '../../../agent/core/replica/agreement.ts';
 import { ReplicatedState, Sessions } from '../../../agent/core/replica/replicated-state.ts';
 import {
@@ -82,12 +82,12 @@ const message: fc.Arbitrary<ReplicaMessage> = fc.oneof(
 );
 
 describe('messages between replicas', () => {
-  test('every message can be encoded and decoded', () => {
-    fc.assert(fc.property(message, (each) => assert.deepEqual(decodeMessage(encodeMessage(each)), each)));
+  test('every message can be encoded and decoded', async () => {
+    await fc.assert(fc.property(message, (each) => assert.deepEqual(decodeMessage(encodeMessage(each)), each)));
   });
-  test('random, damaged and truncated bytes never throw', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => void decodeMessage(bytes)));
-    fc.assert(
+  test('random, damaged and truncated bytes never throw', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => void decodeMessage(bytes)));
+    await fc.assert(
       fc.property(message, fc.nat(), fc.nat(255), (each, at, value) => {
         const bytes = encodeMessage(each).slice();
         bytes[at % bytes.length] = value;
@@ -96,9 +96,9 @@ describe('messages between replicas', () => {
       }),
     );
   });
-  test('a replica ignores invalid messages', () => {
+  test('a replica ignores invalid messages', async () => {
     const quorum = { quorate: true, needed: 1, expected: 9, votes: new Map([[nodeId(1), 1]]) };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(message.map(encodeMessage), fc.uint8Array({ maxLength: 60 }))), (payloads) => {
         const opened = Replica.open({ self: nodeId(1), mode: 'cluster', session: 1, hash: sha, image: FRESH_IMAGE });
         assert.ok(opened.ok);
@@ -134,8 +134,8 @@ describe('the choice of the leader', () => {
   const states = fc
     .array(stateMessage, { minLength: 1, maxLength: 5 })
     .map((list) => new Map(list.map((state, index) => [nodeId(index + 1), state])));
-  test('no member is more advanced than the leader, and the epoch is new to all', () => {
-    fc.assert(
+  test('no member is more advanced than the leader, and the epoch is new to all', async () => {
+    await fc.assert(
       fc.property(states, (all) => {
         const plan = planEpoch(ring, all, new Map());
         assert.ok(plan);
@@ -149,8 +149,8 @@ describe('the choice of the leader', () => {
       }),
     );
   });
-  test('among equal members the lowest id leads, and none is behind', () => {
-    fc.assert(
+  test('among equal members the lowest id leads, and none is behind', async () => {
+    await fc.assert(
       fc.property(stateMessage, (state) => {
         const plan = planEpoch(ring, new Map([3, 2, 5].map((id) => [nodeId(id), state])), new Map());
         assert.equal(plan?.leader, 2);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DEFLATE } from '../../../agent/pmxcfs/tree-service.ts';
 import { ReplicatedState } from '../../../agent/core/replica/replicated-state.ts';
 import {
@@ -115,7 +115,7 @@ describe('a state transfer', () => {
     for (const { node } of both) assert.deepEqual(node.state?.image(0, null), leader.image(0, null));
   });
 
-  test('the node that is behind always ends with the state of the leader', () => {
+  test('the node that is behind always ends with the state of the leader', async () => {
     const name = fc.constantFrom('a', 'b', 'd/a', 'd/b', 'd');
     const operation: fc.Arbitrary<Operation> = fc.oneof(
       fc.record({ kind: fc.constant('mkdir' as const), path: name }),
@@ -124,7 +124,7 @@ describe('a state transfer', () => {
       fc.record({ kind: fc.constant('rename' as const), from: name, to: name, noReplace: fc.boolean() }),
     );
     const history = fc.array(operation, { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(history, history, history, fc.boolean(), (common, ours, theirs, isCompressed) => {
         const leader = stateAfter(common);
         const other = stateAfter(common);
@@ -164,13 +164,13 @@ describe('a state transfer', () => {
     assert.equal(node.tree.find('x/y').ok, true);
   });
 
-  test('damaged bytes are refused with the reason, and never throw', () => {
+  test('damaged bytes are refused with the reason, and never throw', async () => {
     const leader = stateAfter([{ kind: 'mkdir', path: 'd' }, file('d/a', 30), file('b', 5)]);
     const sending = new StateSender(leader, new Set([nodeId(2)]), { hash: sha });
     const empty = { sequence: 0, last: true, bytes: new Uint8Array() };
     const [whole] = sending.inventory(nodeId(2), { kind: 'inventory', ...roundId, ...empty });
     assert.ok(whole?.last);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.boolean(), (at, flip, isCut) => {
         const bytes = isCut ? whole.bytes.slice(0, at) : whole.bytes.slice();
         if (!isCut) bytes[at] = (bytes[at] ?? 0) ^ flip;
@@ -210,8 +210,8 @@ describe('pieces', () => {
       [4],
     );
   });
-  test('the bytes are restored, for any sizes of chunks; without the first piece there is no result', () => {
-    fc.assert(
+  test('the bytes are restored, for any sizes of chunks; without the first piece there is no result', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3 * PIECE_BYTES), { maxLength: 5 }), (sizes) => {
         const chunks = sizes.map((size, at) => new Uint8Array(size).fill(at + 1));
         const sender = new PieceSender(chunks);
@@ -243,9 +243,9 @@ const through = (chunks: readonly Uint8Array[]): Uint8Array | null =>
   decompressed(joined([...compressed(chunks, DEFLATE)]));
 
 describe('compression of a transfer', () => {
-  test('the bytes are restored, for any sizes of chunks', () => {
+  test('the bytes are restored, for any sizes of chunks', async () => {
     const chunk = fc.tuple(fc.nat(100_000), fc.nat(255), fc.uint8Array({ maxLength: 20 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk, { maxLength: 6 }), (parts) => {
         const chunks = parts.flatMap(([size, value, odd]) => [new Uint8Array(size).fill(value), odd]);
         assert.deepEqual(through(chunks), joined(chunks));
@@ -287,10 +287,10 @@ describe('compression of a transfer', () => {
     assert.ok(before <= MAX_BLOCKS_PER_PIECE && made - before <= 6 * MAX_BLOCKS_PER_PIECE, `${before}, ${made}`);
   });
 
-  test('damaged and truncated bytes, and blocks that are too large, are refused and never throw', () => {
+  test('damaged and truncated bytes, and blocks that are too large, are refused and never throw', async () => {
     const text = joined([Buffer.from('abc'.repeat(1000)), new Uint8Array(BLOCK_BYTES)]);
     const whole = joined([...compressed([text], DEFLATE)]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const bytes = whole.slice();
         bytes[at] = (bytes[at] ?? 0) ^ flip;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyOperation } from '../../../agent/core/tree/apply.ts';
 import { ByteWriter, decoded } from '../../../agent/core/totem/bytes.ts';
 import { decodeOperation, digestTree, encodeOperation, treeNodeCodec } from '../../../agent/core/tree/codec.ts';
@@ -76,24 +76,24 @@ function grown(operations: readonly AnyOperation[]): Tree {
 }
 
 describe('names', () => {
-  test('any bytes can be decoded and encoded again', () => {
-    fc.assert(
+  test('any bytes can be decoded and encoded again', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         assert.deepEqual([...encodeName(decodeName(bytes))], [...bytes]);
       }),
     );
   });
-  test('so can any well-formed text, also with a byte order mark', () => {
+  test('so can any well-formed text, also with a byte order mark', async () => {
     const wellFormed = fc.string({ unit: 'binary' }).filter((text) => text.isWellFormed());
-    fc.assert(fc.property(wellFormed, (text) => assert.equal(decodeName(encodeName(text)), text)));
+    await fc.assert(fc.property(wellFormed, (text) => assert.equal(decodeName(encodeName(text)), text)));
     assert.equal(decodeName(encodeName('\ufeffx')), '\ufeffx');
   });
-  test('decodeName and TextDecoder agree on what is valid UTF-8', () => {
+  test('decodeName and TextDecoder agree on what is valid UTF-8', async () => {
     const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
     const nearUtf8 = fc.array(fc.constantFrom(0x41, 0x80, 0x9f, 0xa0, 0xbf, 0xc2, 0xe0, 0xed, 0xf0, 0xf4, 0xff), {
       maxLength: 6,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(nearUtf8, (list) => {
         const bytes = Uint8Array.from(list);
         let valid = true;
@@ -117,8 +117,8 @@ describe('names', () => {
 });
 
 describe('encoded operations', () => {
-  test('every operation can be encoded and decoded', () => {
-    fc.assert(
+  test('every operation can be encoded and decoded', async () => {
+    await fc.assert(
       fc.property(operation, (each) =>
         assert.deepEqual(decodeOperation(encodeOperation(each)), { ok: true, value: each }),
       ),
@@ -133,9 +133,9 @@ describe('encoded operations', () => {
       assert.equal(found.value.data.buffer.byteLength, 3);
     }
   });
-  test('random and damaged bytes never throw', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => void decodeOperation(bytes)));
-    fc.assert(
+  test('random and damaged bytes never throw', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => void decodeOperation(bytes)));
+    await fc.assert(
       fc.property(operation, fc.nat(), fc.nat(255), (each, at, value) => {
         const bytes = encodeOperation(each).slice();
         bytes[at % bytes.length] = value;
@@ -148,8 +148,8 @@ describe('encoded operations', () => {
 
 describe('the whole tree', () => {
   const history = fc.array(operation, { maxLength: 60 });
-  test('the same operations give the same digest and the same bytes', () => {
-    fc.assert(
+  test('the same operations give the same digest and the same bytes', async () => {
+    await fc.assert(
       fc.property(history, (operations) => {
         const one = grown(operations);
         const other = grown(operations);
@@ -158,8 +158,8 @@ describe('the whole tree', () => {
       }),
     );
   });
-  test('a tree of stored entries has the same digest, and gives the same results', () => {
-    fc.assert(
+  test('a tree of stored entries has the same digest, and gives the same results', async () => {
+    await fc.assert(
       fc.property(history, history, (before, after) => {
         const tree = grown(before);
         const copy = treeOf(entryBytes(tree).map(entryOf), tree.nextInode);
@@ -182,8 +182,8 @@ describe('the whole tree', () => {
     applyOperation(tree, { kind: 'write', target: 'a', data: Uint8Array.of(1, 3), create: false }, stamp);
     assert.notDeepEqual(digestTree(tree, sha), before);
   });
-  test('random and damaged bytes of an entry never throw', () => {
-    fc.assert(
+  test('random and damaged bytes of an entry never throw', async () => {
+    await fc.assert(
       fc.property(history, fc.nat(), fc.nat(), fc.nat(255), (operations, which, at, value) => {
         const all = entryBytes(grown(operations));
         const bytes = all[which % all.length]?.slice();
@@ -254,13 +254,13 @@ function modelled(model: Model, each: Operation): boolean {
   }
 }
 
-test('a tree behaves like a map of paths', () => {
+test('a tree behaves like a map of paths', async () => {
   const simple = plainOperation.filter(
     (each) =>
       ['mkdir', 'unlink', 'rmdir', 'rename', 'create'].includes(each.kind) ||
       (each.kind === 'append' && typeof each.target === 'string'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(simple, { maxLength: 80 }), (operations) => {
       const tree = new Tree();
       const model: Model = new Map();

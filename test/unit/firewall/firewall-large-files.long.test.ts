@@ -1,7 +1,7 @@
 /** Tests firewall files near the size that /etc/pve takes. Work in the square of that size would take many minutes. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compileHere } from '../../../agent/changes/firewall/compile.ts';
 import { diagnoseFirewall, MAX_RULES, readRange } from '../../../agent/core/firewall/conf/index.ts';
 import { addressElements } from '../../../agent/core/firewall/rules/ranges.ts';
@@ -75,12 +75,12 @@ describe('a large firewall file', () => {
     assert.ok(performance.now() - begun < 30_000, 'it takes about one second');
   });
 
-  test('exclusions leave exactly the addresses that none of them names', () => {
+  test('exclusions leave exactly the addresses that none of them names', async () => {
     const spans = fc.array(fc.tuple(fc.nat({ max: 40 }), fc.nat({ max: 12 })), { maxLength: 8 });
     type Spans = readonly (readonly [number, number])[];
     const ranges = (all: Spans) => all.flatMap(([at, more]) => readRange(`10.0.0.${at}-10.0.0.${at + more}`) ?? []);
     const hosts = (all: Spans) => all.flatMap(([at, more]) => Array.from({ length: more + 1 }, (_, step) => at + step));
-    fc.assert(
+    await fc.assert(
       fc.property(spans, spans, (within, except) => {
         const elements = addressElements({ within: ranges(within), except: ranges(except) }, 4)?.split(', ') ?? [];
         const left = elements.map((one): [number, number] => {

@@ -1,7 +1,7 @@
 /** Tests that firewall files mean what they mean in Proxmox VE, and that what they do not show is named. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyEdits, type Diagnostic } from '../../../agent/core/conf/index.ts';
 import { diagnoseFirewall, type FirewallSubject } from '../../../agent/core/firewall/conf/index.ts';
 import { rulesInForce } from '../../../agent/core/firewall/rules/in-force.ts';
@@ -64,9 +64,9 @@ describe('the meaning of a firewall file', () => {
       assert.ok(nftText(planOf(`${ON}[RULES]\nIN DROP ${words}`)).includes(`  ${match} drop comment`), words);
   });
 
-  test('in a set the longest prefix decides', () => {
+  test('in a set the longest prefix decides', async () => {
     const entry = fc.record({ at: fc.nat({ max: 31 }), bits: fc.nat({ max: 5 }), isOut: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 8 }), fc.nat({ max: 31 }), (entries, host) => {
         const set = entries.map(({ at, bits, isOut }) => `${isOut ? '!' : ''}10.0.0.${at}/${32 - bits}\n`).join('');
         const [best] = entries.filter(({ at, bits }) => at >> bits === host >> bits).sort((a, b) => a.bits - b.bits);

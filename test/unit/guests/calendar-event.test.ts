@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nextEvent, readCalendarEvent } from '../../../agent/core/guests/conf/calendar-event.ts';
 
 process.env['TZ'] = 'America/New_York';
@@ -29,10 +29,10 @@ describe('the next time of a schedule', () => {
   ] as const)
     test(`${schedule} after ${since}`, () => assert.equal(next(schedule, since), expected));
 
-  test('is the one that a walk through the hours finds', () => {
+  test('is the one that a walk through the hours finds', async () => {
     const some = (min: number, max: number) => fc.uniqueArray(fc.integer({ min, max }), { minLength: 1, maxLength: 4 });
     const start = fc.integer({ min: 480_000, max: 520_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(some(1, 12), some(1, 28), some(0, 23), start, (months, days, hours, since) => {
         const at = new Date(since * 3_600_000);
         do at.setUTCHours(at.getUTCHours() + 1);

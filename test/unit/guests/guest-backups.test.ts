@@ -1,7 +1,7 @@
 /** Tests backups of guests: the archives, which backups are kept, and when the next one is due. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openVma } from '../../../agent/guests/backup/read-vma.ts';
 import { CLUSTER } from '../../../agent/guests/backup/vma-format.ts';
 import { writeVma } from '../../../agent/guests/backup/write-vma.ts';
@@ -62,15 +62,11 @@ describe('the archive of a virtual machine', () => {
         return bytes;
       });
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(disk, { maxLength: 3 }),
-        fc.integer({ min: 900, max: 200_000 }),
-        async (disks, piece) => {
-          assert.ok(
-            (await readBack(await archiveOf(disks), piece)).every((read, index) => read.equals(disks[index] ?? read)),
-          );
-        },
-      ),
+      fc.property(fc.array(disk, { maxLength: 3 }), fc.integer({ min: 900, max: 200_000 }), async (disks, piece) => {
+        assert.ok(
+          (await readBack(await archiveOf(disks), piece)).every((read, index) => read.equals(disks[index] ?? read)),
+        );
+      }),
       { seed: 31, numRuns: 25 },
     );
   });
@@ -117,9 +113,9 @@ describe('the choice of backups that are kept', () => {
     assert.deepEqual(left('keep-last=0', weeks), weeks);
   });
 
-  test('never removes the newest, and keeps as many as keep-last says', () => {
+  test('never removes the newest, and keeps as many as keep-last says', async () => {
     const hours = fc.uniqueArray(fc.nat({ max: 20_000 }), { minLength: 1, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(hours, fc.integer({ min: 1, max: 9 }), fc.nat({ max: 5 }), (found, last, daily) => {
         const backups = found
           .map((hour) => ({ atMs: 1_750_000_000_000 + hour * 3_600_000 }))

@@ -1,7 +1,7 @@
 /** Tests the rules for deleting volumes. test/node/guests/guest-data.long.test.ts tests the commands that use them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 import { overFormer, withChange } from '../../../agent/core/guests/conf/unused-disks.ts';
@@ -94,7 +94,7 @@ test('a guest deletes only disks with its number', () => {
     assert.equal(kept({}, 'destroyed', { path }), 'it is not a disk of guest 100', path);
 });
 
-test('no sequence of changes and restores forgets a disk that nobody asked to delete', () => {
+test('no sequence of changes and restores forgets a disk that nobody asked to delete', async () => {
   const slot = fc.constantFrom('scsi0', 'scsi1', 'unused0', 'unused1');
   const step = fc.record({
     what: fc.constantFrom('new', 'outside', 'attach', 'remove', 'backup', 'restore'),
@@ -103,7 +103,7 @@ test('no sequence of changes and restores forgets a disk that nobody asked to de
   });
   const slotsOf = (text: string): [string, string][] =>
     [...text.matchAll(/^(\w+): ([^,\n]+)/gm)].map(([, key = '', name = '']) => [key, name]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
       let text = '';
       let made = 0;

@@ -1,7 +1,7 @@
 /** Tests how the options of qm and pct are written into the guest's file. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GuestKind } from '../../../agent/core/guests/conf/guest-file.ts';
 import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { asLongOptions } from '../../../agent/cli/guests/guest-context.ts';
@@ -148,8 +148,8 @@ describe('disks', () => {
     );
   });
 
-  test('sizes survive being written and read', () => {
-    fc.assert(
+  test('sizes survive being written and read', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 2 ** 20 }), fc.constantFrom(1, 512, 1024 ** 2, GIB), (count, unit) => {
         assert.equal(readSize(writeSize(count * unit)), count * unit);
       }),

@@ -1,7 +1,7 @@
 /** Tests the rules by which guests start after a power cut and stop with their node, on many random clusters. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PublishedGuests } from '../../../agent/guests/reports/published-guests.ts';
 import { begunMs } from '../../../agent/guests/service/start-at-boot.ts';
 import { ABSENT_MS, nextToStart, stopGroups, type BootGuest } from '../../../agent/guests/power/start-order.ts';
@@ -40,8 +40,8 @@ function boot(all: readonly BootGuest[], away: string | null): ReadonlyMap<BootG
 }
 
 void describe('the order of the start', () => {
-  void test('every guest starts, after those with a lower order on any node and their time', () => {
-    fc.assert(
+  void test('every guest starts, after those with a lower order on any node and their time', async () => {
+    await fc.assert(
       fc.property(guests, (all) => {
         const begun = boot(all, null);
         assert.equal(begun.size, all.length);
@@ -57,8 +57,8 @@ void describe('the order of the start', () => {
     );
   });
 
-  void test('the guests of a node that is away hold the others up for a limited time', () => {
-    fc.assert(
+  void test('the guests of a node that is away hold the others up for a limited time', async () => {
+    await fc.assert(
       fc.property(guests, (all) => {
         const begun = boot(all, 'pve3');
         const here = all.filter(({ node }) => node !== 'pve3');
@@ -70,8 +70,8 @@ void describe('the order of the start', () => {
     );
   });
 
-  void test('they stop in the reverse order', () => {
-    fc.assert(
+  void test('they stop in the reverse order', async () => {
+    await fc.assert(
       fc.property(guests, (all) => {
         const groups = stopGroups(all);
         assert.equal(groups.flat().length, all.length);

@@ -1,7 +1,7 @@
 /** Tests that every line, and every part of a value, in guests' files, storage.cfg and jobs.cfg is carried out, named or refused. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { commandOf, dueJobs, readJobs } from '../../../agent/core/guests/conf/backup-jobs.ts';
 import { containerSettings } from '../../../agent/core/guests/conf/container-settings.ts';
 import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
@@ -74,9 +74,9 @@ describe('the file of a guest', () => {
     'net0: virtio,bridge=vmbr0,link_down=1',
   ];
 
-  test('line ends, indentation and a comment behind a value change nothing', () => {
+  test('line ends, indentation and a comment behind a value change nothing', async () => {
     const around = fc.tuple(fc.constantFrom('', ' ', '\t', '    '), fc.constantFrom('', ' ', '\t# why', ' # a: b'));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(around, { minLength: 5, maxLength: 5 }),
         fc.constantFrom('\n', '\r\n', '\r'),

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { changeGuest, readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { readStartup } from '../../../agent/core/guests/conf/startup.ts';
 import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
@@ -42,10 +42,10 @@ for (const [way, typed] of Object.entries(WAYS))
     });
   });
 
-void test('a description comes back as it was written', () => {
+void test('a description comes back as it was written', async () => {
   // Leave out texts that end in blank lines, because these are not kept.
   const text = fc.string({ unit: 'grapheme', minLength: 1 }).filter((one) => one === one.trimEnd() && !/\r/.test(one));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (description) => {
       assert.equal(readGuest(changeGuest(FILE, new Map([['description', description]]))).description, description);
     }),

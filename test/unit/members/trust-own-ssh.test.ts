@@ -1,6 +1,6 @@
 /** The SSH files of a node: what the agent adds to them, and that its removal leaves them as they were. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   existsSync,
   mkdirSync,
@@ -22,13 +22,13 @@ import { HOSTS, LOGINS } from '../../../agent/node/ssh/node-keys.ts';
 const SOURCE = '/etc/pve/priv/authorized_keys';
 
 describe('lines copied into the file of somebody else', () => {
-  test('can be taken out again, and every other byte is as before', () => {
+  test('can be taken out again, and every other byte is as before', async () => {
     const line = fc.constantFrom('ssh-rsa AAAA alice', '', '# a remark', 'ssh-ed25519 BBBB root@hp1');
     const text = fc.oneof(
       fc.constant(null),
       fc.array(line).map((lines) => lines.join('\n')),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.array(line), fc.array(line), (file, first, second) => {
         const copied = withCopy(withCopy(file, SOURCE, first), SOURCE, second);
         assert.equal(withoutCopy(copied, SOURCE), file);

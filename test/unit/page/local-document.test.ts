@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { configVersionOf, setConfigVersion, withoutVersion } from '../../../agent/core/conf/index.ts';
 import {
   createDocument,
@@ -40,9 +40,9 @@ describe('config_version', () => {
     assert.equal(save(type(first, conf(1000))).text, conf(1000, 3));
   });
 
-  test('is never the same for two different saved files, whatever is typed or changed on disk', () => {
+  test('is never the same for two different saved files, whatever is typed or changed on disk', async () => {
     const action = fc.tuple(fc.constantFrom('type', 'save', 'disk', 'discard'), fc.nat(2), fc.nat(5));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 12 }), (actions) => {
         let document = open(conf(0));
         let onDisk = conf(0);
@@ -160,9 +160,9 @@ describe('the format', () => {
     assert.match(resave('# \xfc\n', '€'), /cannot represent "€" \(line 2\)/);
   });
 
-  test('changes no byte without a notice', () => {
+  test('changes no byte without a notice', async () => {
     const piece = fc.constantFrom('ab', '\n', '\r\n', '\r', '\xef\xbb\xbf', '\xc3\xbc', '\xfc', '\xf0\x9f\x98\x80');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const bytes = pieces.join('');
         const decoded = decodeFile(bytes);

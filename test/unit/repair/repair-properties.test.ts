@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { configVersionOf } from '../../../agent/core/conf/index.ts';
 import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
@@ -70,8 +70,8 @@ test('a healthy cluster gets no cause and no step, whatever is requested', () =>
       }
 });
 
-test('the steps leave no cause of up to three faults, also when they are interrupted and planned again', () => {
-  fc.assert(
+test('the steps leave no cause of up to three faults, also when they are interrupted and planned again', async () => {
+  await fc.assert(
     fc.property(broken, fc.option(fc.nat(25)), (faults, interruptedAfter) => {
       const cluster = breakCluster(faults);
       if (interruptedAfter !== null) repair(cluster, { missingNodes: 'temporary' }, interruptedAfter);
@@ -121,8 +121,8 @@ test('an older agent gets the file of its cluster back, but no changed one', () 
   assert.match(changed.blockers.join(), /the older agent on n2 and n3 would undo that.*"Reinstall the agent"/);
 });
 
-test('a repair that removes the lost nodes survives a reboot of all others', () => {
-  fc.assert(
+test('a repair that removes the lost nodes survives a reboot of all others', async () => {
+  await fc.assert(
     fc.property(broken, (faults) => {
       // The model does not have the agent's own removal.
       fc.pre(faults.kind !== 'agent');
@@ -135,8 +135,8 @@ test('a repair that removes the lost nodes survives a reboot of all others', () 
   );
 });
 
-test('no step creates a second quorate partition beside a node that is cut off and was forced to have quorum', () => {
-  fc.assert(
+test('no step creates a second quorate partition beside a node that is cut off and was forced to have quorum', async () => {
+  await fc.assert(
     fc.property(broken, fc.nat(4), (faults, index) => {
       const cluster = breakCluster(faults);
       const lone = cluster.node(index);
@@ -154,7 +154,7 @@ test('no step creates a second quorate partition beside a node that is cut off a
   );
 });
 
-test('faults on one node never stop Corosync or Pacemaker on the others, and never cost them quorum', () => {
+test('faults on one node never stop Corosync or Pacemaker on the others, and never cost them quorum', async () => {
   const local = [
     'missing file',
     'off during a change',
@@ -168,7 +168,7 @@ test('faults on one node never stop Corosync or Pacemaker on the others, and nev
     minLength: 1,
     maxLength: 3,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...KINDS),
       fc.integer({ min: 3, max: 5 }),
@@ -194,8 +194,8 @@ test('faults on one node never stop Corosync or Pacemaker on the others, and nev
   );
 });
 
-test("the cluster's data survives every repair, whatever a reinstalled node has", () => {
-  fc.assert(
+test("the cluster's data survives every repair, whatever a reinstalled node has", async () => {
+  await fc.assert(
     fc.property(broken, (faults) => {
       fc.pre(faults.kind === 'proxmox' || faults.kind === 'pacemaker');
       const cluster = breakCluster(faults);
@@ -207,8 +207,8 @@ test("the cluster's data survives every repair, whatever a reinstalled node has"
   );
 });
 
-test('every node is backed up before the first change, and votes go down only with a confirmation for each missing node', () => {
-  fc.assert(
+test('every node is backed up before the first change, and votes go down only with a confirmation for each missing node', async () => {
+  await fc.assert(
     fc.property(broken, fc.constantFrom('wait', 'temporary', 'permanent'), (faults, missingNodes) => {
       const cluster = breakCluster(faults);
       const { conf, confirmations, steps } = cluster.plan({ missingNodes });
