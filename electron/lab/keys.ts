@@ -17,19 +17,8 @@ export async function ensureKey(file: string, comment: string): Promise<string> 
   return readFileSync(`${file}.pub`, 'utf8').trim();
 }
 
-/**
- * ssh2 1.17 drops leading zero bytes of an Ed25519 key, and OpenSSH refuses such a key ("error in libcrypto", seen):
- * one key in 128. Generates keys until both halves have their full length (RFC 8709).
- */
-export function newKeyPair(comment: string): { readonly public: string; readonly private: string } {
-  for (;;) {
-    const pair = ssh2.utils.generateKeyPairSync('ed25519', { comment });
-    const publicBytes = Buffer.from(pair.public.split(' ')[1] ?? '', 'base64');
-    const privateBytes = Buffer.from(pair.private.split('\n').slice(1, -1).join(''), 'base64');
-    // 4 + "ssh-ed25519" + 4 + 32 bytes; and the private half as a string of 64.
-    if (publicBytes.length === 51 && privateBytes.includes(Buffer.from([0, 0, 0, 64]))) return pair;
-  }
-}
+export const newKeyPair = (comment: string): { readonly public: string; readonly private: string } =>
+  ssh2.utils.generateKeyPairSync('ed25519', { comment });
 
 /** One line of known_hosts. A server on another port than 22 is written `[address]:port` (sshd(8)). */
 export function knownHostsLine(names: readonly string[], port: number, publicKey: string): string {
