@@ -12,7 +12,7 @@ export interface Question {
   readonly seconds?: number;
   /** A shell that stays open runs it itself, which saves the processes of a time limit. It must neither block nor exit. */
   readonly isInline?: true;
-  /** It mostly sleeps, so `askScript` runs it beside the following questions, until the one with this name. */
+  /** It mostly sleeps, so `askOverlapping` runs it beside the following questions, until the one with this name. */
   readonly endsBefore?: string;
 }
 
@@ -77,6 +77,10 @@ ${linesOf(end)}`;
 }
 
 export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
+  `${askPreamble(mark, seconds)}${questions.map((question) => askLine(question)).join('')}exit 0\n`;
+
+/** Like `askScript`, and honors `endsBefore`. It is separate because check:shell cannot follow the questions through it. */
+export const askOverlapping = (questions: readonly Question[], mark: string, seconds: number): string =>
   `${askPreamble(mark, seconds)}${askLines(questions)}exit 0\n`;
 
 /** The answers by name. A question whose answer did not come whole has none. */
