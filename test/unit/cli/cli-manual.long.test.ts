@@ -101,7 +101,7 @@ describe('the manual', () => {
 
   test('names only labels that the app has', () => {
     const project = join(MANUAL_FOLDER, '../..');
-    const ofCore = ['agent/core/health/{finding,cluster/node-state}.ts', 'agent/core/repair/offer.ts'];
+    const ofCore = ['agent/core/health/{finding,cluster/node-state,presenter/label}.ts', 'agent/core/repair/offer.ts'];
     const code = globSync(['{renderer,electron}/**/*.{ts,vue}', ...ofCore], { cwd: project })
       .map((file) => readFileSync(join(project, file), 'utf8'))
       .join('\n')
