@@ -1,7 +1,9 @@
 /** Builds the page into dist/renderer when it is missing or one of its sources has changed. */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readFileOrNull } from '../agent/os/durable-file.ts';
 import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { isCheckout } from './project.ts';
 
@@ -19,15 +21,25 @@ const describeBuild = (root: string): Build => ({
   ],
 });
 
-/** Resolves to the directory. Rejects with the output of vite. */
+const MAX_TRIES = 60;
+
+/** Resolves to the directory, after waiting for a build by another process. Rejects with the output of vite. */
 export async function buildPage(project: string): Promise<string> {
   const directory = join(project, 'dist', 'renderer');
-  const build = describeBuild(project);
-  if (!isCheckout || isBuildCurrent(build)) return directory;
+  for (let tries = 0; tries < MAX_TRIES; tries += 1) {
+    if (!isCheckout || isBuildCurrent(describeBuild(project)) || (await runVite(project, directory))) return directory;
+    // The pause varies, because two builds that begin together may refuse each other.
+    await sleep(1000 + Math.random() * 2000);
+  }
+  throw new Error('the page could not be built, because another build of it does not end');
+}
+
+/** False when another build got in the way. */
+async function runVite(project: string, directory: string): Promise<boolean> {
   const vite = join(project, 'node_modules', 'vite', 'bin', 'vite.js');
   if (!existsSync(vite)) throw new Error('vite is not installed: run npm install');
   const startedMs = Date.now();
-  await new Promise<void>((resolve, reject) => {
+  const hasBuilt = await new Promise<boolean>((resolve, reject) => {
     const child = spawn(process.execPath, [vite, 'build', 'renderer', '--logLevel', 'warn'], {
       cwd: project,
       env: { ...process.env, RINGMASTER_LIST_SOURCES: '1' },
@@ -38,18 +50,20 @@ export async function buildPage(project: string): Promise<string> {
       stream.setEncoding('utf8').on('data', (text: string) => (words += text));
     child.on('error', reject);
     child.on('close', (code) => {
-      if (code === 0) resolve();
+      if (code === 0 || words.includes('Found another Vite build process')) resolve(code === 0);
       else reject(new Error(`the page could not be built:\n${words.trim()}`));
     });
   });
   // The list has absolute paths, which must not reach a package.
   const list = join(directory, 'sources.json');
-  const modules = JSON.parse(readFileSync(list, 'utf8')) as string[];
-  rmSync(list);
+  const listed = hasBuilt ? readFileOrNull(list) : null;
+  if (listed === null) return false;
+  rmSync(list, { force: true });
+  const modules = JSON.parse(listed.toString()) as string[];
   recordBuild(
-    build,
+    describeBuild(project),
     modules.map((file) => relative(project, file).replaceAll('\\', '/')),
     startedMs,
   );
-  return directory;
+  return true;
 }

@@ -54,6 +54,8 @@ export async function serveInvented(
   /** The calls of the page. A test may replace some of them before it opens the page. */
   readonly api: BackendApi;
 }> {
+  // This comes first: if it failed later, the open app would keep the test from ending.
+  const staticDirectory = await buildPage(project);
   const home = mkdtempSync(join(tmpdir(), 'ringmaster-invented-'));
   const app = new InventedApp(snapshot, home);
   const inTree = inventedFiles(home, files);
@@ -81,7 +83,7 @@ export async function serveInvented(
     inventedConfCalls(() => app.shown.clusters, confs),
     inventedLog(() => app.shown.hosts),
   );
-  const server = await serveBrowser(app, { staticDirectory: await buildPage(project) });
+  const server = await serveBrowser(app, { staticDirectory });
   return {
     files: inTree,
     api: app.api,
