@@ -50,7 +50,10 @@ test(
     await waitForStopAnswer(app, node, /^Yes/);
     await node.run(`${begin}; crm_resource --wait`);
     await node.attemptOnConsole('systemctl --no-block poweroff');
-    assert.ok(await until(() => !node.isOn || cluster.power.fenced.includes(name), 90_000, 500));
+    // pcsd-ruby sometimes does not stop, and systemd then waits 90 s before it kills the service.
+    const hasLeft = await until(() => !node.isOn || cluster.power.fenced.includes(name), 150_000, 500);
+    const state = await node.attemptOnConsole('systemctl list-jobs; ps -eo pid,stat,args; journalctl -n 40');
+    assert.ok(hasLeft, `${name} does not power off:\n${state.stdout}${state.stderr}`);
     // A clean exit does not always run the scheduler. Any change does, and so does cluster-recheck-interval.
     const other = cluster.nodes.find((host) => host !== node) ?? assert.fail();
     await other.run('crm_attribute --name cluster-recheck-interval --update 10min');
