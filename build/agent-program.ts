@@ -144,7 +144,7 @@ case $(uname -m) in
   *) echo "ringmaster-agent: no runtime for $(uname -m)" >&2; exit 1 ;;
 esac
 node="$here/../../runtimes/$runtime/node"
-# Node links to libatomic, which a minimal system lacks. Every installation and upgrade passes here before it changes anything.
+# Node links to libatomic, which a minimal system lacks. Every installation and upgrade runs this check before it switches to the new agent.
 lacks_libatomic() { "$node" --version 2>&1 | grep -q libatomic; }
 if [ "$1" = install ] && lacks_libatomic; then
   if command -v apt-get > /dev/null; then

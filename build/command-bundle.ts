@@ -21,7 +21,7 @@ export async function buildCommand(file: string): Promise<string[]> {
     metafile: true,
     bundle: true,
     platform: 'node',
-    // The Debian package runs it on the Node inside Electron.
+    // The Debian package runs this bundle with Electron's built-in Node, which can be older than Node 26.
     target: 'node24',
     format: 'cjs',
     // V8 keeps the whole text in memory.

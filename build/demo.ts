@@ -113,7 +113,7 @@ async function bundled(options: BuildOptions): Promise<{ code: string; metafile:
     bundle: true,
     write: false,
     platform: 'node',
-    // The test of Windows runs the demo on Node 22 (test/node/build/wine.ts).
+    // The Windows test runs this bundle under Wine, where only Node 22 starts (test/node/build/wine.ts).
     target: 'node22',
     legalComments: 'inline',
     logLevel: 'warning',

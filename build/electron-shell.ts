@@ -12,7 +12,7 @@ import { project } from './project.ts';
 const shared: BuildOptions = {
   bundle: true,
   platform: 'node',
-  // These programs run on the Node inside Electron.
+  // These bundles run on Electron's built-in Node, which can be older than Node 26.
   target: 'node24',
   format: 'cjs',
   // A sandboxed preload must be CommonJS. The main file is CommonJS too, so that both are built alike.

@@ -52,7 +52,7 @@ async function buildPrograms(): Promise<void> {
     outExtension: { '.js': '.mjs' },
     bundle: true,
     platform: 'node',
-    // The test of Windows runs these programs on Node 22 (test/node/build/wine.ts).
+    // The Windows test runs these bundles under Wine, where only Node 22 starts (test/node/build/wine.ts).
     target: 'node22',
     format: 'esm',
     external: [...ONLY_IN_CHECKOUT, ...OPTIONAL_MODULES],

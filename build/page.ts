@@ -23,18 +23,21 @@ const describeBuild = (root: string): Build => ({
 
 const MAX_TRIES = 60;
 
-/** Resolves to the directory, after waiting for a build by another process. Rejects with the output of vite. */
+/**
+ * Resolves to the directory of the built page. If another process is building the page, this waits and tries again.
+ * Rejects with Vite's output when the build fails.
+ */
 export async function buildPage(project: string): Promise<string> {
   const directory = join(project, 'dist', 'renderer');
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (!isCheckout || isBuildCurrent(describeBuild(project)) || (await runVite(project, directory))) return directory;
-    // The pause varies, because two builds that begin together may refuse each other.
+    // The delay is random, so that two processes whose builds were both refused do not retry at the same moment.
     await sleep(1000 + Math.random() * 2000);
   }
   throw new Error('the page could not be built, because another build of it does not end');
 }
 
-/** False when another build got in the way. */
+/** Returns false if Vite refused to run beside another build, or if that build removed this one's list of sources. */
 async function runVite(project: string, directory: string): Promise<boolean> {
   const vite = join(project, 'node_modules', 'vite', 'bin', 'vite.js');
   if (!existsSync(vite)) throw new Error('vite is not installed: run npm install');

@@ -1,4 +1,4 @@
-/** The npm packages with which the tests build and run earlier releases, including the Node that those agents shipped with. */
+/** Installs the dependencies of an earlier release, so that the upgrade tests run old agents with their old libraries and Node. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
@@ -6,12 +6,15 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { project } from '../project.ts';
 
-/** The last release on Node 24. Its packages also suit all releases before it. */
+/** The last release that used Node 24. All earlier releases also build with its package-lock.json. */
 const RELEASE = 'abdae310275eacf5070dc76e189a24c744776db1';
 
 const run = promisify(execFile);
 
-/** Resolves to their node_modules. A test of nodes has no network, and finds what the run has installed before. */
+/**
+ * Resolves to the path of the installed node_modules. The test runner calls this in advance, because the tests in test/node run
+ * without network access.
+ */
 export async function installReleasedPackages(): Promise<string> {
   const folder = join(project, 'node_modules', '.cache', `packages-${RELEASE}`);
   const modules = join(folder, 'node_modules');

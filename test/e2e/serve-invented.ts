@@ -54,7 +54,7 @@ export async function serveInvented(
   /** The calls of the page. A test may replace some of them before it opens the page. */
   readonly api: BackendApi;
 }> {
-  // This comes first: if it failed later, the open app would keep the test from ending.
+  // Build the page before opening the app. After a failed build, an open app would keep the test process alive.
   const staticDirectory = await buildPage(project);
   const home = mkdtempSync(join(tmpdir(), 'ringmaster-invented-'));
   const app = new InventedApp(snapshot, home);

@@ -16,7 +16,7 @@ export const whyNoRelease =
     ? false
     : `the history of this repository is shallow or missing: it lacks the first release, ${FIRST_RELEASE.slice(0, 7)}`;
 
-/** Resolves to a checkout of the release, with the packages that it was released with. */
+/** Resolves to a checkout of the release, whose node_modules has the old dependencies from released-packages.ts. */
 export const releasedSources = (commit: string): Promise<string> =>
   madeOnce(`released-sources-${commit}`, async (folder) => {
     await must('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, folder], { cwd: project });

@@ -12,7 +12,10 @@ export interface Question {
   readonly seconds?: number;
   /** A shell that stays open runs it itself, which saves the processes of a time limit. It must neither block nor exit. */
   readonly isInline?: true;
-  /** It mostly sleeps, so `askOverlapping` runs it beside the following questions, until the one with this name. */
+  /**
+   * For a command that mostly sleeps: the name of a later question. `askOverlapping` runs this command in the background, and waits
+   * for it before it starts that later question.
+   */
   readonly endsBefore?: string;
 }
 
@@ -79,7 +82,10 @@ ${linesOf(end)}`;
 export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
   `${askPreamble(mark, seconds)}${questions.map((question) => askLine(question)).join('')}exit 0\n`;
 
-/** Like `askScript`, and honors `endsBefore`. It is separate because check:shell cannot follow the questions through it. */
+/**
+ * Like `askScript`, but runs a question that has `endsBefore` in the background. The two are separate functions because
+ * `npm run check:shell` can extract the commands from a call of `askScript`, but not from this one.
+ */
 export const askOverlapping = (questions: readonly Question[], mark: string, seconds: number): string =>
   `${askPreamble(mark, seconds)}${askLines(questions)}exit 0\n`;
 

@@ -40,8 +40,8 @@ export interface Variable {
 }
 
 /**
- * ssh2 2.0 waits for exactly one reply to `env`: with no variable it waits forever, and with several it takes the other replies for
- * those of later requests.
+ * Builds the `env` option for ssh2, with one variable at most. ssh2 2.0 expects exactly one reply from the server for that option:
+ * with an empty `env` it waits forever, and with several variables it mistakes the extra replies for answers to later requests.
  */
 export const sendingVariable = (variable: Variable | null): { env?: Record<string, string> } =>
   variable === null ? {} : { env: { [variable.name]: variable.value } };

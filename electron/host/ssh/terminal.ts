@@ -15,7 +15,10 @@ const CHARACTER_SET = `sh -lc 'locale charmap 2>/dev/null || echo "\${LC_ALL:-\$
 const ANSWERS_WITHIN_MS = 3000;
 const FALLBACK = 'C.UTF-8';
 
-/** Most systems have ssh send the locale (`SendEnv LANG LC_*` in ssh_config). Only one variable can be sent. */
+/**
+ * Picks the locale variable to send to the host. ssh usually sends all of them (`SendEnv LANG LC_*` in ssh_config), but ssh2 can
+ * send only one (see `sendingVariable`).
+ */
 function localeOf(env: NodeJS.ProcessEnv): Variable | null {
   const name = ['LC_ALL', 'LANG', 'LC_CTYPE'].find((one) => env[one]);
   return name === undefined ? null : { name, value: env[name] ?? '' };
@@ -41,7 +44,10 @@ async function chooseLocale(client: Client, closed: Promise<string>, own: Variab
   return { variable: null, inCommand: FALLBACK };
 }
 
-/** False also when the host refuses the variable. Null when the host does not answer in time. */
+/**
+ * Tests whether a login shell on the host uses UTF-8 when `variable` is sent. Returns false if it does not, or if the host refuses the
+ * variable. Returns null if the host does not answer in time.
+ */
 async function hasUtf8(client: Client, closed: Promise<string>, variable: Variable | null): Promise<boolean | null> {
   const running = await start(client, closed, CHARACTER_SET, variable).catch(() => null);
   if (running === null) return variable === null ? null : false;

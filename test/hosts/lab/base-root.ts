@@ -40,7 +40,8 @@ const PACKAGES = [
   'nftables',
   'procps',
   'less',
-  // Saves each host the download when it gets the agent. installation/agent.long.test.ts removes it.
+  // The agent needs this library. It is preinstalled so that each test host does not have to download it.
+  // installation/agent.long.test.ts covers a host without it.
   'libatomic1',
 ];
 

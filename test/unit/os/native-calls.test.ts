@@ -4,7 +4,7 @@ import { loadKoffi, loadLibc } from '../../../agent/os/native-calls.ts';
 
 const skip = process.platform !== 'linux' && 'the agent runs on Linux';
 
-/** The callbacks of Corosync's dispatch functions make such calls. koffi 3.5.1 ends this test with SIGSEGV. */
+/** The agent reads the votes in this way from inside a Corosync callback. With koffi 3.5.1, this test crashes with SIGSEGV. */
 test('a callback of a C function without pointer arguments can call one that fills a structure', { skip }, () => {
   const koffi = loadKoffi();
   koffi.struct('test_timespec', { seconds: 'long', nanoseconds: 'long' });

@@ -106,7 +106,7 @@ function describeCause(found: Finding | undefined, { facts, membership }: Situat
   const lacksStore = (wanted: string): boolean =>
     facts.nodes.some(({ name, storeFault }) => name === wanted && storeFault);
   if (found.id === STORE_FAILED && found.nodes.every(lacksStore)) return null;
-  // The outlook says the same as the finding, and adds the nodes and the advice.
+  // `membership.outlook` already says that /etc/pve is read-only, with the nodes and the advice. Using both would say it twice.
   if (found.id === 'read-only' && facts.writeFault?.scope === 'cluster' && membership.level === 'read-only')
     return membership.outlook ?? found.lead;
   if (found.cause !== undefined) return found.cause;
