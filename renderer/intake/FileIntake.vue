@@ -86,18 +86,27 @@ onScopeDispose(() => listening.abort());
 </script>
 
 <template>
-  <p v-if="over" class="hint title-l" data-testid="log-drop">
-    <FileUp class="icon" aria-hidden="true" />Drop a corosync.conf, captures, reports, logs or an archive
-  </p>
+  <!-- The pointer sends no events during a drag, so one that arrives here means that the drag is over. -->
+  <div v-if="over" class="target" data-testid="log-drop" @pointermove="over = false">
+    <p class="hint title-l">
+      <FileUp class="icon" aria-hidden="true" />Drop a corosync.conf, captures, reports, logs or an archive
+    </p>
+  </div>
   <PasteDialog v-if="pasting !== null" :purpose="pasting" @close="pasting = null" />
   <IntakeDialog v-if="intake !== null" :state="intake" />
 </template>
 
 <style scoped>
-.hint {
+/* This element receives the drop. The browser loses a drop on an element that was just redrawn, such as a line of the editor. */
+.target {
   position: fixed;
-  inset: var(--gap-3);
+  inset: 0;
   z-index: 40;
+}
+
+.hint {
+  position: absolute;
+  inset: var(--gap-3);
   display: flex;
   align-items: center;
   justify-content: center;

@@ -177,8 +177,39 @@ test('without that API, Open uploads and Save downloads, and Close still asks', 
   assert.deepEqual(view.complaints, []);
 });
 
-test('a directory on the command line opens by its content, also with a file beyond the limit of the editor', async () => {
+test('a file is dropped although the editor redraws the line below it, and a cancelled drag leaves no hint', async () => {
   await page.keyboard.press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const dropped = join(directory, 'dropped.conf');
+  writeFileSync(dropped, conf(7));
+  const line = (await page.locator('.view-line').first().boundingBox()) ?? assert.fail('the editor has no line');
+  const place = { x: line.x + 5, y: line.y + 5 };
+  const session = await page.context().newCDPSession(page);
+  const data = { items: [], files: [dropped], dragOperationsMask: 1 };
+  const drag = async (...types: ('dragEnter' | 'dragOver' | 'drop' | 'dragCancel')[]): Promise<void> => {
+    for (const type of types) await session.send('Input.dispatchDragEvent', { type, ...place, data });
+  };
+  // Monaco replaces the element of a line whenever its colors or markers change.
+  await page.evaluate(`for (const type of ['dragenter', 'dragover'])
+    addEventListener(type, ({ target }) => {
+      const line = target.closest('.view-line');
+      line?.replaceWith(line.cloneNode(true));
+    }, true)`);
+
+  await drag('dragEnter', 'dragOver');
+  await at('log-drop').waitFor();
+  await view.screenshot('drop-hint');
+  await drag('dragCancel');
+  await page.mouse.move(place.x + 1, place.y);
+  await at('log-drop').waitFor({ state: 'detached' });
+
+  await drag('dragEnter', 'dragOver', 'drop');
+  await hasTitle('dropped.conf');
+  await at('log-drop').waitFor({ state: 'detached' });
+  assert.deepEqual(view.complaints, []);
+});
+
+test('a directory on the command line opens by its content, also with a file beyond the limit of the editor', async () => {
   const sent = join(directory, 'sent');
   mkdirSync(sent);
   writeFileSync(join(sent, 'corosync.conf'), PVEREPORT.replace('==== info', `${'filler\n'.repeat(200_000)}$&`));
