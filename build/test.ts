@@ -145,7 +145,7 @@ const first = await runJobs(
       ...fileJobs(files, env, { hasBackground: !isRecording }).map((job) => ({ ...job, beginsBy: beginsBy(job.name) })),
     ]),
   ],
-  isRecording ? { least: 1, most: 1 } : { least: cores, most: 3 * cores },
+  isRecording ? { least: 1, most: 1 } : { least: cores, most: 3 * cores, withHosts: Math.ceil(1.5 * cores) },
 );
 
 // Nodes and hosts run on real clocks: on a busy machine they may miss a deadline that they meet otherwise.

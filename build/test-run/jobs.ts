@@ -81,6 +81,7 @@ export function fileJob(file: string, env: NodeJS.ProcessEnv, { hasBackground = 
   return {
     name: file,
     inBackground,
+    hasHosts: file.startsWith('test/hosts/'),
     isAlone: file === 'test/node/engine/sixteen-nodes.long.test.ts',
     ...((needsPreparation(file) || needsPackers(file)) && { after: lastNeedOf(file) }),
     run: () =>

@@ -15,6 +15,8 @@ export interface Job {
   readonly after?: string;
   /** True for a job that must not share the processors. It begins when all other foreground jobs have ended. */
   readonly isAlone?: boolean;
+  /** True for a cluster of hosts. It idles while it waits, and then needs most of a core, so a moment's load says little about it. */
+  readonly hasHosts?: boolean;
   /** The job is left out when it cannot begin before this time, as Date.now() counts. */
   readonly beginsBy?: number;
   run(): Promise<{ readonly tests: readonly TestResult[]; readonly output: string }>;
@@ -30,6 +32,8 @@ export interface Limits {
   /** How many jobs run in the foreground at once: `least` also on a busy machine, `most` on an idle one. */
   readonly least: number;
   readonly most: number;
+  /** How many of them may have hosts. */
+  readonly withHosts?: number;
 }
 
 const MEASURE_MS = 2_000;
@@ -51,6 +55,7 @@ export async function runJobs(jobs: readonly Job[], limits: Limits): Promise<Job
   const results: JobResult[] = [];
   const countOf = (inBackground: boolean): number =>
     [...running].filter((job) => job.inBackground === inBackground).length;
+  const countWithHosts = (): number => [...running].filter((job) => job.hasHosts === true).length;
   const isOpen = (name: string | undefined): boolean => [...waiting, ...running].some((job) => job.name === name);
   const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
   let places = limits.least;
@@ -64,6 +69,7 @@ export async function runJobs(jobs: readonly Job[], limits: Limits): Promise<Job
         (countOf(false) > 0 || [...waiting].some((other) => !other.inBackground && other.isAlone !== true))
       )
         continue;
+      if (job.hasHosts === true && countWithHosts() >= (limits.withHosts ?? Infinity)) continue;
       waiting.delete(job);
       if (Date.now() > (job.beginsBy ?? Infinity)) {
         results.push(leftOut(job.name, 'the time of this run was over'));

@@ -119,6 +119,13 @@ describe('the schedule of a run', () => {
     assert.ok(steps.includes('node ends'));
   });
 
+  test('limits the jobs with hosts, and gives the other places to lighter jobs', async () => {
+    const steps: string[] = [];
+    const jobs = [job('pcs', steps, { hasHosts: true }), job('pve', steps, { hasHosts: true }), job('unit', steps)];
+    await runJobs(jobs, { ...limits, withHosts: 1 });
+    assert.deepEqual(steps.slice(0, 4), ['pcs begins', 'unit begins', 'pcs ends', 'pve begins']);
+  });
+
   test('has one more place while the processors have room, and one less while they are full', () => {
     const places = (running: number, share: number): number => placesFor(running, share, { least: 2, most: 6 });
     assert.deepEqual([places(3, 0.3), places(3, 0.8), places(3, 1), places(6, 0), places(2, 1)], [4, 3, 2, 6, 2]);
