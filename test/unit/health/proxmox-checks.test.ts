@@ -214,16 +214,22 @@ describe('an HA guest', () => {
   });
 
   test('of a failed node awaits its fencing, or a node that its rule allows', () => {
-    const after = (state: string, rules = ''): string => {
+    const assessIn = (state: string, rules = ''): ClusterState => {
       const scene: Scene = (name) => ({
         ...without({ state })(name),
         quorum: partition([2, 3], 3, NAMES.indexOf(name) + 1),
         'ha-rules': rules,
       });
-      return answerOf(assess(read(scene), ['db1']), 'workloads', 'vm:100');
+      return assess(read(scene), ['db1']);
     };
+    const after = (state: string, rules = ''): string => answerOf(assessIn(state, rules), 'workloads', 'vm:100');
     assert.match(after('fence'), /^no vm:100 should be running, but is down\. It is waiting for the fencing of db1/);
     assert.match(after('recovery', PINNED), /db1 is fenced, and the HA rules allow none of the online nodes/);
+    for (const rules of ['', PINNED]) {
+      const { headline } = assessIn('recovery', rules).health;
+      assert.match(headline, rules === '' ? /^HA is recovering / : /^The HA rules allow none of the online nodes/);
+      assert.equal(headline.match(/db1 is fenced/g)?.length, 1, headline);
+    }
   });
 
   const PINNED = lines('ha/rules.cfg', 'node-affinity: near\n\tnodes db1\n\tresources vm:100\n\tstrict 1');

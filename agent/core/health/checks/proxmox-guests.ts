@@ -57,11 +57,12 @@ const NOT_TAKEN_UP = down({
   remedy: 'Check the HA status for the cause.',
 });
 
+/** The causes leave out the state of the node, because the alarm has a sentence for that. */
 function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): Outcome {
   if (!ha.hasManager && !ha.isTakingOver)
     return down({
       reason: `Its node ${node} is offline, and no HA manager is active.`,
-      cause: () => `${node} is offline, and no HA manager is active.`,
+      cause: (guests) => `No HA manager is active to recover ${guests}.`,
       remedy: bringBack(`Start ${node}, or pve-ha-crm on an online node.`),
     });
   if (service.state === 'recovery' && mayChoose(ha, service).length === 0) {
@@ -77,7 +78,10 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
     return down({
       reason,
       isCommon: true,
-      cause: () => reason,
+      cause: (guests) =>
+        held.length === 0
+          ? `The HA rules allow none of the online nodes to take over ${guests}.`
+          : `Each node that could take over ${guests} is in maintenance mode.`,
       remedy: bringBack(advice),
     });
   }
@@ -85,7 +89,7 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
   if (fate === 'stops')
     return down({
       reason: `Its node ${node} is offline. ${reason}`,
-      cause: (guests) => `${node} is offline, and HA cannot recover ${guests} on another node.`,
+      cause: (guests) => `HA cannot recover ${guests} on another node.`,
       remedy: bringBack(`Start ${node}.`),
     });
   const when = 'about two minutes after the failure, or after quorum has returned';
@@ -96,7 +100,7 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
   if (service.state === 'recovery')
     return down({
       reason: `Its node ${node} is fenced, and HA is recovering it.`,
-      cause: (guests) => `${node} is fenced, and HA is recovering ${guests}.`,
+      cause: (guests) => `HA is recovering ${guests}.`,
       remedy,
     });
   // The guests of several failed nodes share one finding, so that the headline names them all.
