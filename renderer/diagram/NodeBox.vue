@@ -73,7 +73,7 @@ const badge = computed(() => {
         <span class="heading">
           <span v-if="node.status === 'online'" class="dot" role="img" aria-label="online"></span>
           <CircleX v-else-if="node.status === 'offline'" class="icon-14 cross" aria-hidden="true" />
-          <Power v-else-if="node.status === 'off'" class="icon-14" aria-label="off on purpose" />
+          <Power v-else-if="node.status === 'off'" class="icon-14" aria-label="off" />
           <span class="name truncate">{{ name }}</span>
           <span v-if="node.role" class="role truncate" :title="node.role">{{ node.role }}</span>
           <CircleAlert v-if="node.problem === 'error'" class="icon-12 sign" aria-label="has an error" />

@@ -113,7 +113,7 @@ function stateOf(
   const fact = (tone: Tone, words: string, brief = words) => ({ tone, label, words, brief });
   const phrase = capitalize(NODE_STATES[status.state].phrase);
   if (status.state === 'changing' && changing !== undefined) return fact(own, toSentence(changing));
-  if (status.state === 'off') return fact(own, 'The node is off on purpose.', phrase);
+  if (status.state === 'off') return fact(own, status.why ?? 'The node is off on purpose.', status.why ?? phrase);
   if (status.why !== undefined) return fact(own, status.why, toSentence(label));
   if (trouble !== null) return fact('bad', '/etc/pve is not working.');
   if (runningVersion !== null && runningVersion !== configVersion) {

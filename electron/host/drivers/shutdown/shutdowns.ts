@@ -73,6 +73,7 @@ export class Shutdowns {
     const label = LABELS[phase];
     if (label === undefined || health.reset !== null || health.level === 'split-brain') return cluster;
     const calm = { level: 'notice', label, isSound: true, alarm: [title], headline: title } as const;
+    const off = { state: 'off', isOut: true, ...(phase === 'starting' && { why: 'Waiting for it to boot.' }) } as const;
     return {
       ...rest,
       isShutDown: true,
@@ -83,7 +84,7 @@ export class Shutdowns {
         ...(member.status.isOut &&
           cluster.reportedBy !== null &&
           record.nodes.some(({ nodeId }) => nodeId === member.nodeId) && {
-            status: { state: member.status.responds ? 'changing' : 'off', isOut: true } as const,
+            status: member.status.responds ? ({ state: 'changing', isOut: true } as const) : off,
           }),
       })),
       facts: { ...facts, underWay: [...facts.underWay, title] },
