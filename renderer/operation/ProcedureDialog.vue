@@ -8,7 +8,7 @@ import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Loading from '../ui/Loading.vue';
-import { usePlanAnswers } from './plan-answers.ts';
+import { isRefused, usePlanAnswers } from './plan-answers.ts';
 import ProcedureView from './ProcedureView.vue';
 
 /** Shows the plan of a procedure below its choices, and starts it. The slot `unplanned` stands in for a plan that is null. */
@@ -61,6 +61,9 @@ const act = async (): Promise<void> => drawer.follow(await start(answers()));
     </Banner>
     <Loading v-else-if="plan === undefined" text="Checking the cluster" />
     <slot v-else-if="plan === null" name="unplanned" />
-    <ProcedureView v-else v-model:confirmed="form.confirmed" v-model:passwords="form.passwords" :plan="plan" />
+    <template v-else>
+      <ProcedureView v-model:confirmed="form.confirmed" v-model:passwords="form.passwords" :plan="plan" />
+      <div v-if="isRefused(plan)"><Button size="s" :icon="RefreshCw" @click="check()">Check again</Button></div>
+    </template>
   </ActionDialog>
 </template>

@@ -6,7 +6,7 @@ import CheckList from '../health/CheckList.vue';
 import Fold from '../ui/Fold.vue';
 import TextField from '../ui/TextField.vue';
 import { count } from '../words/time.ts';
-import type { AnswerForm } from './plan-answers.ts';
+import { isRefused, type AnswerForm } from './plan-answers.ts';
 import PlannedSteps from './PlannedSteps.vue';
 
 /** The plan of a membership change: its checks, consequences and commands, and the fields for what it asks. */
@@ -14,7 +14,6 @@ const { plan } = defineProps<{ plan: ProcedurePlan }>();
 const confirmed = defineModel<AnswerForm['confirmed']>('confirmed', { required: true });
 const passwords = defineModel<AnswerForm['passwords']>('passwords', { required: true });
 
-const isRefused = computed(() => plan.checks.some(({ state }) => state === 'fail'));
 const stepsLabel = computed(
   () => `Show commands: ${count(plan.steps.length, 'step')}${plan.tool === null ? '' : ` with ${plan.tool}`}`,
 );
@@ -23,7 +22,7 @@ const stepsLabel = computed(
 <template>
   <div class="stack-3" data-testid="procedure-plan">
     <CheckList v-if="plan.checks.length > 0" :checks="plan.checks" />
-    <template v-if="!isRefused">
+    <template v-if="!isRefused(plan)">
       <p v-for="note in plan.notes" :key="note">{{ note }}</p>
       <p v-if="plan.tolerance !== null" class="row-2 spread" data-testid="plan-tolerance">
         <span>Node failures tolerated</span>

@@ -15,6 +15,9 @@ interface Answering {
   answers(): PlanAnswers;
 }
 
+export const isRefused = ({ checks }: Pick<ProcedurePlan, 'checks'>): boolean =>
+  checks.some(({ state }) => state === 'fail');
+
 export function usePlanAnswers(plan: () => ProcedurePlan | null | undefined): Answering {
   const form = reactive<AnswerForm>({ confirmed: [], passwords: {} });
   const answers = (): PlanAnswers => {
@@ -28,7 +31,7 @@ export function usePlanAnswers(plan: () => ProcedurePlan | null | undefined): An
     const { checks = [], confirmations = [] } = plan() ?? {};
     const { confirmed, passwords } = answers();
     return (
-      checks.every(({ state }) => state !== 'fail') &&
+      !isRefused({ checks }) &&
       confirmed.length === confirmations.length &&
       Object.values(passwords).every((password) => password !== '')
     );

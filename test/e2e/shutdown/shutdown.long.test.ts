@@ -1,6 +1,7 @@
 /** Shuts the Proxmox VE demo down and starts it again, on the page. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setValue } from '../../../agent/core/conf/index.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -34,10 +35,14 @@ async function expectCalm(text: string, name: string): Promise<void> {
   assert.doesNotMatch(await view.page.locator('body').innerText(), /Repair|Unreachable|Continue without|No quorum/);
 }
 
+async function openPlan(): Promise<void> {
+  await view.page.getByTestId('cluster-menu').click();
+  await view.page.getByRole('menuitem', { name: 'Shut down cluster…' }).click();
+}
+
 async function shutDown(): Promise<void> {
   const { page } = view;
-  await page.getByTestId('cluster-menu').click();
-  await page.getByRole('menuitem', { name: 'Shut down cluster…' }).click();
+  await openPlan();
   const confirm = page.getByRole('dialog').getByRole('button', { name: 'Shut down cluster' });
   await page.getByText('shut down 5 guests in reverse startup order').waitFor();
   assert.ok(await confirm.isDisabled());
@@ -65,6 +70,7 @@ test('the app is calm while the cluster is off or starting, and the start restor
   await demo.api.labStart('pve2');
   await bar().getByRole('button', { name: 'Start without pve3' }).waitFor();
   await expectCalm('The nodes wait for pve3', '5-waiting');
+  await page.getByTestId('node-pve3').getByText('Waiting for it to boot.').waitFor();
   await bar().getByRole('button', { name: 'Start cluster…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Start cluster' }).click();
   await bar().getByText('pve-demo has started.').waitFor();
@@ -77,4 +83,20 @@ test('the app is calm while the cluster is off or starting, and the start restor
   assert.equal(demo.cluster('pve-demo').health.label, 'Healthy');
   await bar().getByRole('button', { name: 'Dismiss' }).click();
   await bar().waitFor({ state: 'detached' });
+});
+
+test('a refused shutdown is checked again without closing its dialog', async () => {
+  const { page } = view;
+  const { id } = demo.cluster('pve-demo');
+  await openPlan();
+  await demo.done(demo.apply((text) => setValue(text, 'totem', 'token', '4000'), 300_000, 'pve-demo'));
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('If a guest does not shut down').selectOption('180');
+  await dialog.getByText('The cluster cannot be shut down now').waitFor();
+  await show('7-refused');
+  await demo.api.confirmConf(id);
+  await demo.waitFor('the end of the trial', () => demo.cluster('pve-demo').facts.underWay.length === 0);
+  await dialog.getByRole('button', { name: 'Check again' }).click();
+  await dialog.getByText('shut down 5 guests in reverse startup order').waitFor();
+  assert.equal(await dialog.getByRole('button', { name: 'Check again' }).count(), 0);
 });
