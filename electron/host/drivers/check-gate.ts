@@ -25,10 +25,8 @@ export function checkGate(
   stage: ChangeStage,
   leaving: readonly number[] = [],
 ): Promise<void> {
-  const evaluate = (probes: Probes): void => {
-    const refusal = whyRefused(fleet.cluster(clusterId), probes, stage, leaving);
-    if (refusal !== null) throw new Error(refusal);
-  };
+  const evaluate = (probes: Probes): void =>
+    throwIfRefused(whyRefused(fleet.cluster(clusterId), probes, stage, leaving));
   return runReading(async () => {
     const hosts = [...fleet.reachableMembers(clusterId), ...fleet.adoptedMembers(clusterId)];
     const refreshed = withinOr(Promise.allSettled(hosts.map((host) => host.reread())), REFRESH_MS[stage], null);
@@ -40,6 +38,14 @@ export function checkGate(
     // A write changes which partition's files win a merge, so it comes only after the check for a split brain.
     if (stage === 'start' && probes.size > 0) evaluate(await probeProxmox(fleet, clusterId, true));
   });
+}
+
+/** Repeats the check of Keep without reading anything. Call it after the readings that `checkGate` did not wait for. */
+export const checkGateAgain = (fleet: Fleet, clusterId: string): void =>
+  throwIfRefused(whyRefused(fleet.cluster(clusterId), NO_PROBES, 'keep'));
+
+function throwIfRefused(refusal: string | null): void {
+  if (refusal !== null) throw new Error(refusal);
 }
 
 type Probes = ReadonlyMap<number, MemberProbe>;

@@ -46,6 +46,10 @@ const CUT_RING = `nft 'add table inet cut; add chain inet cut in { type filter h
 add chain inet cut out { type filter hook output priority 0; };
 add rule inet cut in udp dport 5405-5412 drop; add rule inet cut out udp dport 5405-5412 drop'`;
 
+/** Each reading of a host begins with stat, so this makes it as slow as a busy one. */
+const SLOW_READINGS = `mv /usr/bin/stat /usr/bin/stat.real
+printf '#!/bin/sh\\nsleep 5\\nexec stat.real "$@"\\n' > /usr/bin/stat && chmod +x /usr/bin/stat`;
+
 const SLOW_SYSTEMCTL = '/usr/local/sbin/systemctl';
 /** The last reload of one timer takes until the next trial has written its unit. Meanwhile systemd enables no unit. */
 const HOLD_RELOAD = `#!/bin/sh
@@ -169,8 +173,10 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
     await waitFor('an offline node', () => view()?.members[2]?.state === 'absent');
     await apply((text) => setValue(text, 'totem', 'token', '4100'));
     assert.ok(view()?.findings.some((found) => found.id === 'stopped' && found.severity === 'error'));
+    await hp3.run(SLOW_READINGS);
     await hp3.run(`${CUT_RING} && systemctl start corosync && corosync-quorumtool -e 1`);
-    await assert.rejects(app.api.confirmConf(id()), /cannot be kept during a split brain/);
+    const keeping = app.api.confirmConf(id()).finally(() => hp3.run('mv /usr/bin/stat.real /usr/bin/stat'));
+    await assert.rejects(keeping, /cannot be kept during a split brain/);
     assert.match(view()?.health.headline ?? '', /^Split brain/);
     await app.api.revertConf(id());
     assert.deepEqual(await onAll(`cat ${CONF}`), [original, original, original]);

@@ -9,7 +9,7 @@ import type { EndedApply } from '../../api.ts';
 import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { clusterTextOf, type HostReading } from '../../read-host/host-reading.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
-import { checkGate } from '../check-gate.ts';
+import { checkGate, checkGateAgain } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
 import { waitUntilArmed } from '../proxmox/disarm.ts';
@@ -176,6 +176,7 @@ async function verifyAndConfirm(
         compareHealth(now, now, NO_PROMISES),
       )
     : compareWithBaseline(nodes, baseline, 'trial', 'proof'));
+  checkGateAgain(context.fleet, clusterId);
   const refusal = whyNotKept(comparison, acceptedLosses);
   if (refusal !== null) throw new Error(refusal);
   if (rollingBack.get(context.fleet)?.has(clusterId)) throw new Error('The change is being rolled back.');

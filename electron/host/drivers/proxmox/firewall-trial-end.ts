@@ -4,6 +4,7 @@ import { valueOf } from '../../../../agent/core/health/observation/observation.t
 import { messageOf } from '../../../../agent/core/result.ts';
 import { withFullStop } from '../../../../agent/core/typography.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { checkGateAgain } from '../check-gate.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../adopted/survey.ts';
 import { onAll } from '../adopted/on-nodes.ts';
 import { confirmTrial } from '../adopted/trial/trial-end.ts';
@@ -79,6 +80,7 @@ export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Pro
   if (silent.length > 0) throw new Error(wouldRollBackAlone(silent.map(nameOf)));
   await logInAnew(nodes);
   await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
+  checkGateAgain(fleet, clusterId);
   await confirmTrial(meta.id, nodes);
   await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
   return `The new rules are confirmed. A new SSH connection to ${listed(nodes.map(({ name }) => name))} succeeded.`;
