@@ -40,10 +40,11 @@ export const FORCED_QUORUM: CorosyncProof = {
   faults: ['forced-quorum'],
   async provoke(rig) {
     await runOn(listOthers(rig), stopStack(rig));
-    const advice = (await waitForFinding(rig, 'no-quorum')).remedy?.text ?? '';
-    const command = /"([^"]*) VOTES"/.exec(advice)?.[1] ?? assert.fail(advice);
-    // The readings that follow a new membership must be over.
+    await waitForFinding(rig, 'no-quorum');
+    // The readings that follow a new membership must be over. Until then the other nodes may count as running.
     await sleep(ALARM_MS);
+    const advice = (await waitForFinding(rig, 'no-quorum')).remedy?.byHand ?? '';
+    const command = /"([^"]*) VOTES"/.exec(advice)?.[1] ?? assert.fail(viewOf(rig).health.headline);
     await rig.first.runOnConsole(`${command} 1 && ${waitFor('corosync-quorumtool -s | grep "^Quorate: *Yes"', 10)}`);
     await expectAlarm(() => viewOf(rig), 'forced-quorum');
     assertProtectsFirst(viewOf(rig));
