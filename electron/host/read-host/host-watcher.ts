@@ -1,5 +1,5 @@
 /** Keeps the observation of a host up to date, over one connection. agent/core/read-host/observation decides what to ask. */
-import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
+import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
 import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/read-host/observation/outcomes.ts';
@@ -208,7 +208,15 @@ export class HostWatcher {
       for (const { name } of [PMXCFS_SIGNS, ...pickQuestions('tree-conf'), ...otherReads])
         answers.set(name, { kind: 'late', atMs: Date.now() });
       await ask(pickQuestions('tree-hangs'));
-    } else await askTwice(otherReads, askedAtMs);
+    } else {
+      // A write that hangs blocks some of the other reads, so it is shown before they time out.
+      const probe = answers.get('tree-hangs');
+      if (last !== null && !hasHungMount(last.observation) && probe?.kind === 'said' && probe.text !== '') {
+        const early = read();
+        if (hasHungMount(early.observation) && !this.#isClosed) this.#events.observed(early);
+      }
+      await askTwice(otherReads, askedAtMs);
+    }
 
     const reading = read();
     if (due.some(({ name }) => name === 'peer-logins'))
