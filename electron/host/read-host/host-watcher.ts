@@ -199,6 +199,12 @@ export class HostWatcher {
       if (blocked.some(readsPmxcfs)) await ask(pickQuestions('tree-hangs'));
       this.#events.observed(read());
     }
+    // A write that hangs blocks some of the reads, so it is shown before they have timed out twice.
+    const showNewHang = (): void => {
+      const probe = answers.get('tree-hangs');
+      if (last === null || hasHungMount(last.observation) || probe?.kind !== 'said' || probe.text === '') return;
+      if (!this.#isClosed) this.#events.observed(read());
+    };
     // pmxcfs may have begun to hang since its sign. One read finds that out, and the others would each wait in vain.
     const open = due.filter((question) => !blocked.includes(question));
     const [firstRead, ...otherReads] = open.filter(readsPmxcfs);
@@ -209,13 +215,14 @@ export class HostWatcher {
         answers.set(name, { kind: 'late', atMs: Date.now() });
       await ask(pickQuestions('tree-hangs'));
     } else {
-      // A write that hangs blocks some of the other reads, so it is shown before they time out.
-      const probe = answers.get('tree-hangs');
-      if (last !== null && !hasHungMount(last.observation) && probe?.kind === 'said' && probe.text !== '') {
-        const early = read();
-        if (hasHungMount(early.observation) && !this.#isClosed) this.#events.observed(early);
+      showNewHang();
+      await ask(otherReads, askedAtMs);
+      const late = otherReads.filter(isNewlyLate);
+      if (late.length > 0) {
+        await ask(pickQuestions('tree-hangs'));
+        showNewHang();
+        await ask(late);
       }
-      await askTwice(otherReads, askedAtMs);
     }
 
     const reading = read();

@@ -174,6 +174,25 @@ test('a pmxcfs that begins to hang is shown before the questions that may wait f
   assert.deepEqual([valueOf(reading.observation.pmxcfs)?.hangs, asked.includes('unit-log')], [true, false]);
 });
 
+test('a write that hangs is shown before a read that it blocks has timed out twice', async (t) => {
+  for (const [probes, reads] of [
+    [['yes'], 0],
+    [['', 'yes'], 1],
+  ] as const) {
+    const { host, watcher } = watchedHost({ ...member(), running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse' });
+    t.after(() => watcher.close());
+    await watcher.poll();
+    Object.assign(host.answers, { 'ha-files': TIMED_OUT, 'tree-hangs': [...probes] });
+    Object.assign(host, { asked: [], shown: [] });
+    await watcher.inspect();
+    const [reading, asked] = host.shown[0] ?? assert.fail();
+    assert.deepEqual(
+      [valueOf(reading.observation.pmxcfs)?.hangs, asked.filter((name) => name === 'ha-files').length],
+      [true, reads],
+    );
+  }
+});
+
 test('a pmxcfs that is known to hang gets one short question in each contact', async (t) => {
   const { host, watcher } = watchedHost({ ...member(), running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse' });
   t.after(() => watcher.close());
