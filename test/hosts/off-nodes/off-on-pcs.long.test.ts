@@ -99,7 +99,7 @@ describe('a node of a pcs cluster that is off on purpose', { skip: whyNoHosts(),
     assert.ok(await until(hasExited, 60_000, 1000));
     await on.waitFor('the cause', ({ findings }) => findings.some(({ fault }) => fault === 'stranded'));
     const problems = JSON.stringify(listProblems(on.cluster));
-    assert.match(problems, /hp3 cannot rejoin the cluster.*copy \/etc\/corosync\/corosync.conf from hp[12] to hp3/);
+    assert.match(problems, /hp3 cannot rejoin the cluster.*Copy \/etc\/corosync\/corosync.conf from hp[12] to hp3/);
     assert.doesNotMatch(problems, /cables/);
     await hp3.run(
       `cat > ${CONF} <<'END'\n${await hp1.run(`cat ${CONF}`)}END\nsystemctl reset-failed; systemctl restart corosync pacemaker`,
