@@ -71,7 +71,7 @@ describe('the topology of a pcs cluster', { skip: whyNoHosts() }, () => {
   it('predicts the node to which a group moves when its node loses power', async () => {
     const lost = findNode('app', null) ?? assert.fail();
     const { basis, effects } = await ours.app.api.forecastFailure(id, [lost], true);
-    assert.match(basis, new RegExp(`fencing of hp${lost} succeeds`));
+    assert.match(basis, new RegExp(`fencing of hp${lost} and each start succeed`));
     const moved = effects.find(({ name }) => name === 'app');
     assert.equal(moved?.fate, 'moves');
     await cluster.nodes[lost - 1]?.cutPower();
