@@ -27,14 +27,17 @@ describe('from an image to clones with snapshots', { skip: whyNoGuests }, () => 
     assert.match(err, reason);
     assert.equal(code, 255);
   };
-  const pulse = (vmid: number, node = 'pve1', options = ''): Pulse =>
+  /** Null until a new guest has booted. */
+  const findPulse = (vmid: number, node = 'pve1', options = ''): Pulse | null =>
     readPulse(
       run(`qemu-img convert -U ${options} -O raw ${diskOf(vmid)} read.raw; tail -c +513 read.raw | head -c 27`, node),
-    ) ?? assert.fail(`the disk of ${vmid} has no pulse`);
+    );
+  const pulse = (vmid: number, node?: string, options?: string): Pulse =>
+    findPulse(vmid, node, options) ?? assert.fail(`the disk of ${vmid} has no pulse`);
   const beats = (vmid: number, boots: number, least: number, node = 'pve1'): Promise<true> =>
     until(`boot ${boots} of ${vmid}`, WAIT_MS, () => {
-      const found = pulse(vmid, node);
-      return found.boots === boots && found.beats > least;
+      const found = findPulse(vmid, node);
+      return found?.boots === boots && found.beats > least;
     });
   const seed = (vmid: number, name: string): string =>
     run(
