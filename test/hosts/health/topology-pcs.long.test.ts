@@ -76,7 +76,8 @@ describe('the topology of a pcs cluster', { skip: whyNoHosts() }, () => {
     assert.equal(moved?.fate, 'moves');
     await cluster.nodes[lost - 1]?.cutPower();
     await waitFor(() => ![undefined, lost].includes(findNode('app', null)));
-    assert.deepEqual([`hp${findNode('app', null)}`], moved.to);
+    // The forecast names both other nodes if their scores are equal.
+    assert.ok(moved.to.includes(`hp${findNode('app', null)}`), moved.to.join());
   });
 
   it('shows the resources on the last node after Repair has removed two lost nodes, also from the CIB', async () => {
