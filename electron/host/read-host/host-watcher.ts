@@ -199,30 +199,35 @@ export class HostWatcher {
       if (blocked.some(readsPmxcfs)) await ask(pickQuestions('tree-hangs'));
       this.#events.observed(read());
     }
-    // A write that hangs blocks some of the reads, so it is shown before they have timed out twice.
-    const showNewHang = (): void => {
-      const probe = answers.get('tree-hangs');
-      if (last === null || hasHungMount(last.observation) || probe?.kind !== 'said' || probe.text === '') return;
-      if (!this.#isClosed) this.#events.observed(read());
-    };
     // pmxcfs may have begun to hang since its sign. One read finds that out, and the others would each wait in vain.
     const open = due.filter((question) => !blocked.includes(question));
     const [firstRead, ...otherReads] = open.filter(readsPmxcfs);
     const askedAtMs = Date.now();
     await askTwice([...open.filter((question) => !readsPmxcfs(question)), ...(firstRead ? [firstRead] : [])]);
-    if (firstRead !== undefined && answers.get(firstRead.name)?.kind === 'late') {
+    let hasStopped = firstRead !== undefined && answers.get(firstRead.name)?.kind === 'late';
+    // A write that hangs blocks only some of the reads, so it is shown before they have timed out.
+    const showNewHang = (): void => {
+      const probe = answers.get('tree-hangs');
+      if (last === null || hasHungMount(last.observation) || probe?.kind !== 'said' || probe.text === '') return;
+      if (!this.#isClosed) this.#events.observed(read());
+    };
+    if (!hasStopped) showNewHang();
+    // pmxcfs may also stop between two reads.
+    for (const question of otherReads) {
+      if (hasStopped) break;
+      await ask([question], askedAtMs);
+      if (!isNewlyLate(question)) continue;
+      await ask(pickQuestions('tree-conf'));
+      hasStopped = answers.get('tree-conf')?.kind === 'late';
+      if (hasStopped) break;
+      await ask(pickQuestions('tree-hangs'));
+      showNewHang();
+      await ask([question]);
+    }
+    if (hasStopped) {
       for (const { name } of [PMXCFS_SIGNS, ...pickQuestions('tree-conf'), ...otherReads])
         answers.set(name, { kind: 'late', atMs: Date.now() });
       await ask(pickQuestions('tree-hangs'));
-    } else {
-      showNewHang();
-      await ask(otherReads, askedAtMs);
-      const late = otherReads.filter(isNewlyLate);
-      if (late.length > 0) {
-        await ask(pickQuestions('tree-hangs'));
-        showNewHang();
-        await ask(late);
-      }
     }
 
     const reading = read();

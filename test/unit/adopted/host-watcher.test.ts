@@ -163,6 +163,23 @@ test('a pmxcfs that begins to hang after its sign is found with one read', async
   );
 });
 
+test('a pmxcfs that begins to hang between two reads is found with one more', async (t) => {
+  const { host, watcher } = watchedHost({ ...member(), running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse' });
+  t.after(() => watcher.close());
+  await watcher.poll();
+  const reads = ['tree-conf', 'tree-members', 'ha-files', 'ha-manager'];
+  Object.assign(host.answers, Object.fromEntries(reads.map((name) => [name, TIMED_OUT])), {
+    'tree-conf': [conf, TIMED_OUT],
+    'tree-hangs': ['', 'yes'],
+  });
+  host.asked.length = 0;
+  const { pmxcfs, sharedConf } = (await watcher.inspect()).observation;
+  assert.deepEqual(
+    [host.asked.filter((name) => reads.includes(name)), valueOf(pmxcfs)?.hangs, sharedConf.state],
+    [['tree-conf', 'tree-members', 'tree-conf'], true, 'unreadable'],
+  );
+});
+
 test('a pmxcfs that begins to hang is shown before the questions that may wait for it', async (t) => {
   const { host, watcher } = watchedHost({ ...member(), running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse' });
   t.after(() => watcher.close());
