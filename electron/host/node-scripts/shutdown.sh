@@ -118,6 +118,13 @@ has_earlier_nodes() {
   return 1
 }
 
+# Either part of pcsd may ignore its stop (ClusterLabs/pcs, issue 780). systemd would wait 90 s for each, when SSH is already gone.
+stop_pcsd() {
+  for unit in pcsd pcsd-ruby; do
+    ! systemctl is-active --quiet "$unit" || limited 5 systemctl stop "$unit" || systemctl kill --signal=KILL "$unit"
+  done
+}
+
 # Corosync keeps its quorum until Pacemaker has ended everywhere, so that sbd resets no node.
 power_off() {
   tell powering-off
@@ -125,6 +132,7 @@ power_off() {
   if [ "$has_pacemaker" = yes ]; then
     run 'Stop Pacemaker' limited 300 systemctl stop pacemaker
     wait_while 300 runs_pacemaker_anywhere
+    stop_pcsd
   fi
   ! has_word "$monitors" "$self" || wait_while 300 has_earlier_nodes
   logger -t ringmaster "cluster: notice: $(name_of "$self") powers off for the cluster shutdown started by $author"
