@@ -68,6 +68,12 @@ export class ReturningNodes {
     return !isLoaded || !readings.some(({ facts, mark }) => mark === undefined && diskTextOf(facts) === text);
   }
 
+  #isBeingRead({ hostId, state }: ClusterMember): boolean {
+    if (state !== 'member' || hostId === null) return false;
+    const { adoptedLive, connection } = this.#context.fleet.host(hostId);
+    return !adoptedLive && (connection.kind === 'connecting' || connection.kind === 'connected');
+  }
+
   #finishIfDue(cluster: ClusterView, member: ClusterMember, record: OffRecord): void {
     const { fleet, history, offMarks, operations } = this.#context;
     const { adopted, apply, id, name, quorum, simulated } = cluster;
@@ -81,6 +87,8 @@ export class ReturningNodes {
     if (!history.of(name).some(({ fromVersion, outcome }) => fromVersion === record.version && outcome !== 'refused'))
       return;
     if (!quorum.quorate || apply !== null || fleet.refusal(id) !== null || operations.whyLocked(id) !== null) return;
+    // The update needs every online node, and right after the start of the app some have not been read yet.
+    if (cluster.members.some((other) => this.#isBeingRead(other))) return;
     try {
       finishChange(this.#context, id, { ...member, hostId }, (version) => {
         const known = offMarks.find(cluster, member);
