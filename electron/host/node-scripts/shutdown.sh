@@ -132,9 +132,9 @@ power_off() {
   if [ "$has_pacemaker" = yes ]; then
     run 'Stop Pacemaker' limited 300 systemctl stop pacemaker
     wait_while 300 runs_pacemaker_anywhere
-    stop_pcsd
   fi
   ! has_word "$monitors" "$self" || wait_while 300 has_earlier_nodes
+  [ "$has_pacemaker" != yes ] || stop_pcsd
   logger -t ringmaster "cluster: notice: $(name_of "$self") powers off for the cluster shutdown started by $author"
   # systemd starts a failed job again.
   run 'Power off' systemctl --no-block poweroff || exit 1
