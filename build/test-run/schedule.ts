@@ -15,7 +15,7 @@ export interface Job {
   readonly after?: string;
   /** True for a job that must not share the processors. It begins when all other foreground jobs have ended. */
   readonly isAlone?: boolean;
-  /** True for a cluster of hosts. It idles while it waits, and then needs most of a core, so a moment's load says little about it. */
+  /** True for a test in `test/hosts/`. Its CPU use comes in bursts, so `Limits.withHosts` limits these tests by their number. */
   readonly hasHosts?: boolean;
   /** The job is left out when it cannot begin before this time, as Date.now() counts. */
   readonly beginsBy?: number;
@@ -32,7 +32,7 @@ export interface Limits {
   /** How many jobs run in the foreground at once: `least` also on a busy machine, `most` on an idle one. */
   readonly least: number;
   readonly most: number;
-  /** How many of them may have hosts. */
+  /** The maximum number of jobs with `hasHosts` that run at the same time. */
   readonly withHosts?: number;
 }
 

@@ -86,7 +86,7 @@ onScopeDispose(() => listening.abort());
 </script>
 
 <template>
-  <!-- The pointer sends no events during a drag, so one that arrives here means that the drag is over. -->
+  <!-- Browsers send no pointermove during a drag. If one arrives, the drag was cancelled and the hint must close. -->
   <div v-if="over" class="target" data-testid="log-drop" @pointermove="over = false">
     <p class="hint title-l">
       <FileUp class="icon" aria-hidden="true" />Drop a corosync.conf, captures, reports, logs or an archive
@@ -97,7 +97,10 @@ onScopeDispose(() => listening.abort());
 </template>
 
 <style scoped>
-/* This element receives the drop. The browser loses a drop on an element that was just redrawn, such as a line of the editor. */
+/*
+ * Covers the window during a drag, so that the file is always dropped on this element. Otherwise the target could be a line of
+ * the editor, and the browser loses the drop if Monaco replaces that line at the same moment.
+ */
 .target {
   position: fixed;
   inset: 0;

@@ -40,7 +40,10 @@ export function checkGate(
   });
 }
 
-/** Repeats the check of Keep without reading anything. Call it after the readings that `checkGate` did not wait for. */
+/**
+ * Throws if the latest state of the cluster forbids "Keep changes". `checkGate` waits only three seconds for the nodes, so it can miss a
+ * split brain on a slow one. Call this after all nodes have been read, and before the change is confirmed.
+ */
 export const checkGateAgain = (fleet: Fleet, clusterId: string): void =>
   throwIfRefused(whyRefused(fleet.cluster(clusterId), NO_PROBES, 'keep'));
 

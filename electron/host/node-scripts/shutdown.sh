@@ -118,7 +118,8 @@ has_earlier_nodes() {
   return 1
 }
 
-# Either part of pcsd may ignore its stop (ClusterLabs/pcs, issue 780). systemd would wait 90 s for each, when SSH is already gone.
+# pcsd and pcsd-ruby sometimes hang when they are stopped (ClusterLabs/pcs, issue 780). During the power-off, systemd would wait
+# 90 s for each. sshd has stopped by then, so the node would look off while it is still on.
 stop_pcsd() {
   for unit in pcsd pcsd-ruby; do
     ! systemctl is-active --quiet "$unit" || limited 5 systemctl stop "$unit" || systemctl kill --signal=KILL "$unit"

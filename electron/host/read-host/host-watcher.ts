@@ -205,14 +205,14 @@ export class HostWatcher {
     const askedAtMs = Date.now();
     await askTwice([...open.filter((question) => !readsPmxcfs(question)), ...(firstRead ? [firstRead] : [])]);
     let hasStopped = firstRead !== undefined && answers.get(firstRead.name)?.kind === 'late';
-    // A write that hangs blocks only some of the reads, so it is shown before they have timed out.
+    // Reports a hung write in /etc/pve at once. The remaining reads may wait for that write, which would delay the alarm.
     const showNewHang = (): void => {
       const probe = answers.get('tree-hangs');
       if (last === null || hasHungMount(last.observation) || probe?.kind !== 'said' || probe.text === '') return;
       if (!this.#isClosed) this.#events.observed(read());
     };
     if (!hasStopped) showNewHang();
-    // pmxcfs may also stop between two reads.
+    // Send one read at a time. If pmxcfs stops responding midway, the rest are skipped instead of each waiting for its timeout.
     for (const question of otherReads) {
       if (hasStopped) break;
       await ask([question], askedAtMs);

@@ -189,7 +189,7 @@ test('a file is dropped although the editor redraws the line below it, and a can
   const drag = async (...types: ('dragEnter' | 'dragOver' | 'drop' | 'dragCancel')[]): Promise<void> => {
     for (const type of types) await session.send('Input.dispatchDragEvent', { type, ...place, data });
   };
-  // Monaco replaces the element of a line whenever its colors or markers change.
+  // Replace the line below the pointer at each drag event, as Monaco does when it redraws a line.
   await page.evaluate(`for (const type of ['dragenter', 'dragover'])
     addEventListener(type, ({ target }) => {
       const line = target.closest('.view-line');

@@ -41,7 +41,7 @@ export const FORCED_QUORUM: CorosyncProof = {
   async provoke(rig) {
     await runOn(listOthers(rig), stopStack(rig));
     await waitForFinding(rig, 'no-quorum');
-    // The readings that follow a new membership must be over. Until then the other nodes may count as running.
+    // Give the app time to read all nodes again. It offers the command to force quorum only when it knows that the others have stopped.
     await sleep(ALARM_MS);
     const advice = (await waitForFinding(rig, 'no-quorum')).remedy?.byHand ?? '';
     const command = /"([^"]*) VOTES"/.exec(advice)?.[1] ?? assert.fail(viewOf(rig).health.headline);

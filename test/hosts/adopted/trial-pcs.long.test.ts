@@ -46,7 +46,7 @@ const CUT_RING = `nft 'add table inet cut; add chain inet cut in { type filter h
 add chain inet cut out { type filter hook output priority 0; };
 add rule inet cut in udp dport 5405-5412 drop; add rule inet cut out udp dport 5405-5412 drop'`;
 
-/** Each reading of a host begins with stat, so this makes it as slow as a busy one. */
+/** Simulates a busy node. The app runs stat whenever it reads a host, and this delays stat by five seconds. */
 const SLOW_READINGS = `mv /usr/bin/stat /usr/bin/stat.real
 printf '#!/bin/sh\\nsleep 5\\nexec stat.real "$@"\\n' > /usr/bin/stat && chmod +x /usr/bin/stat`;
 

@@ -177,7 +177,7 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       await cluster.nodes[2].run(`systemctl start ${services}`);
       await waitForEvent('recovered');
       const { pid } = running.child;
-      // The memory of a child would not be counted. The command of --exec may still be exiting.
+      // VmRSS below covers only this process, so it must have no children. Wait, because the --exec command may still be exiting.
       await waitFor(() => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8') === '');
       const megabytes = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
       await Promise.all(cluster.nodes.map((host) => host.cutPower()));

@@ -76,7 +76,7 @@ describe('the topology of a pcs cluster', { skip: whyNoHosts() }, () => {
     assert.equal(moved?.fate, 'moves');
     await cluster.nodes[lost - 1]?.cutPower();
     await waitFor(() => ![undefined, lost].includes(findNode('app', null)));
-    // The forecast names both other nodes if their scores are equal.
+    // When the two remaining nodes have equal scores, Pacemaker may choose either, and the forecast lists both.
     assert.ok(moved.to.includes(`hp${findNode('app', null)}`), moved.to.join());
   });
 

@@ -98,7 +98,7 @@ describe('a node of a pcs cluster that is off on purpose', { skip: whyNoHosts(),
       (await hp3.attempt('journalctl -b -u corosync | grep "my config version"')).code === 0;
     assert.ok(await until(hasExited, 60_000, 1000));
     await on.waitFor('the cause', ({ findings }) => findings.some(({ fault }) => fault === 'stranded'));
-    // The last reading may be from the moment before the exit, when the node was alone.
+    // Corosync runs briefly on hp3 before it exits. Until the app sees the exit, it reports hp3 as cut off and mentions the cables.
     await on.waitFor('the exit', () => on.hp3.status.state === 'stopped');
     const problems = JSON.stringify(listProblems(on.cluster));
     assert.match(problems, /hp3 cannot rejoin the cluster.*Copy \/etc\/corosync\/corosync.conf from hp[12] to hp3/);

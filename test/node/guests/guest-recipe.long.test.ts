@@ -27,7 +27,7 @@ describe('from an image to clones with snapshots', { skip: whyNoGuests }, () => 
     assert.match(err, reason);
     assert.equal(code, 255);
   };
-  /** Null until a new guest has booted. */
+  /** Reads the counters that the test guest writes to its disk. Returns null if the guest has not written them yet. */
   const findPulse = (vmid: number, node = 'pve1', options = ''): Pulse | null =>
     readPulse(
       run(`qemu-img convert -U ${options} -O raw ${diskOf(vmid)} read.raw; tail -c +513 read.raw | head -c 27`, node),

@@ -57,7 +57,7 @@ const NOT_TAKEN_UP = down({
   remedy: 'Check the HA status for the cause.',
 });
 
-/** The causes leave out the state of the node, because the alarm has a sentence for that. */
+/** No `cause` here says that the node is offline or fenced. The alarm adds that sentence itself, and would then say it twice. */
 function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): Outcome {
   if (!ha.hasManager && !ha.isTakingOver)
     return down({

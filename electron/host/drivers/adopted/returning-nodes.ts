@@ -87,7 +87,7 @@ export class ReturningNodes {
     if (!history.of(name).some(({ fromVersion, outcome }) => fromVersion === record.version && outcome !== 'refused'))
       return;
     if (!quorum.quorate || apply !== null || fleet.refusal(id) !== null || operations.whyLocked(id) !== null) return;
-    // The update needs every online node, and right after the start of the app some have not been read yet.
+    // finishChange fails unless the app has read every online node, and a failure is not retried. So wait for nodes that are still connecting.
     if (cluster.members.some((other) => this.#isBeingRead(other))) return;
     try {
       finishChange(this.#context, id, { ...member, hostId }, (version) => {
