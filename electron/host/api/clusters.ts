@@ -1,4 +1,4 @@
-/** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
+/** Types for clusters on the page: members, links, and what a removed node leaves behind. */
 import type { FencingSetup } from '../../../agent/core/conf/watchdogs/fencing-setup.ts';
 import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import type { HealthComparison } from '../../../agent/core/health/baseline/compare.ts';
@@ -6,7 +6,7 @@ import type { ArmedWatchdog, ReportedFacts } from '../../../agent/core/health/cl
 import type { Finding, CheckId } from '../../../agent/core/health/finding.ts';
 import type { Topology } from '../../../agent/core/health/topology/topology.ts';
 import type { Verdict } from '../../../agent/core/health/verdict.ts';
-import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
+import type { OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/core/engine/engine.ts';
 import type { NodeStatus } from '../../../agent/core/health/cluster/node-state.ts';
 import type { PortStatus } from '../../../agent/core/health/cluster/port-state.ts';
@@ -223,15 +223,3 @@ export interface LeftoverCalls {
   /** Cleans up the chosen leftovers of a former node. Never deletes a guest's file or disk. */
   cleanUp(clusterId: string, node: string, ids: readonly string[]): Promise<{ operation: string }>;
 }
-
-export type {
-  FirewallState,
-  FirewallText,
-  GuestFirewall,
-  NodeFirewall,
-  ReachAnswer,
-  ReachQuestion,
-} from '../../../agent/rpc/api.ts';
-
-/** The firewall files as the user has written them. */
-export type FirewallChange = Omit<FirewallRequest, 'author'>;

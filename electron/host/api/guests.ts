@@ -2,12 +2,14 @@
 import type {
   AvailableImage,
   GuestDetails,
+  GuestMaterial,
   GuestReport,
   SharedProof,
   StorageReport,
   StorageRequest,
   StoredVolume,
 } from '../../../agent/rpc/api.ts';
+import type { TerminalSize } from './consoles.ts';
 
 export type { FoundStorage, FoundVolume, GuestDetails, GuestMaterial } from '../../../agent/rpc/api.ts';
 
@@ -213,4 +215,30 @@ export interface StorageCalls {
   proveShared(clusterId: string, node: string, storage: string): Promise<SharedProof>;
   /** `node` carries the request out. A download goes to its own storage. */
   changeStorage(clusterId: string, node: string, request: StorageRequest): Promise<{ operation: string }>;
+}
+
+export interface GuestCalls {
+  /** The guests of a cluster, as they are now. */
+  guests(clusterId: string): Promise<ClusterGuests>;
+  /** The guests of a host that is in no cluster. */
+  hostGuests(hostId: string): Promise<ClusterGuests>;
+  changeHostGuests(hostId: string, request: HostGuestsRequest): Promise<{ operation: string }>;
+  /** The storages, images and bridges of a node. */
+  guestMaterial(clusterId: string, node: string): Promise<GuestMaterial>;
+  changeGuests(clusterId: string, request: GuestsRequest): Promise<{ operation: string }>;
+  /** Opens the serial port of a virtual machine, or a shell in a container, as a console. */
+  openGuestConsole(clusterId: string, vmid: number, size: TerminalSize): Promise<string>;
+  /** Opens the screen of a virtual machine: a VNC connection, whose bytes the next calls carry. */
+  openGuestScreen(clusterId: string, vmid: number): Promise<GuestScreen>;
+  /** Resolves to what has come since the last call, as soon as there is some; after a while also without. */
+  readScreen(id: string): Promise<ScreenOutput>;
+  /** Bytes in base64. */
+  writeScreen(id: string, data: string): Promise<void>;
+  closeScreen(id: string): Promise<void>;
+  /** Begins to store an image of `size` bytes. Resolves to the id of the upload. */
+  beginUpload(clusterId: string, node: string, image: ImageUpload): Promise<string>;
+  /** The next part, in base64. Resolves when the host has room for more. */
+  sendUpload(id: string, data: string): Promise<void>;
+  /** Resolves to the volume. An upload that is not complete is removed, and then this resolves to null. */
+  endUpload(id: string): Promise<string | null>;
 }

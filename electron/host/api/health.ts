@@ -6,6 +6,7 @@ import type { Explanation } from '../../../agent/core/incidents/incident.ts';
 import type { LinesAround, WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
 import type { FoundLines, LineQuery } from '../../../agent/core/incidents/nodes/raw-lines.ts';
 import type { ReportContents } from '../../../agent/core/support-report/collect.ts';
+import type { Acknowledgement } from '../../../agent/core/health/past-events.ts';
 
 export type { Explanation };
 export type { EvidenceLine, Incident, RingState } from '../../../agent/core/incidents/incident.ts';
@@ -77,4 +78,11 @@ export interface LinkHistory {
   readonly isOfApp: boolean;
   /** The names of the nodes whose part is missing. */
   readonly silent: readonly string[];
+}
+
+export interface HealthCalls {
+  /** Examines every member that is connected, and repeats all measurements unless the caller has just connected. Changes nothing. */
+  checkUp(clusterId: string, when?: 'just-connected'): Promise<ClusterCheckup>;
+  /** Ends the warning about these events of a finding, such as fencings. A later event brings it back. */
+  acknowledge(clusterId: string, events: readonly Acknowledgement[]): Promise<void>;
 }

@@ -245,3 +245,33 @@ export interface BridgeCalls {
   /** Makes the bridge on one node after the other. A node that is not reached afterwards rolls back. */
   createBridge(clusterId: string, request: BridgeRequest): Promise<{ operation: string }>;
 }
+
+export interface HostCalls {
+  /** With `isReadOnly`, the host and its cluster are in read-only mode from the first login. */
+  addHost(host: HostAddress, isReadOnly?: boolean): Promise<{ id: string }>;
+  /** The hosts in ~/.ssh/config, for import. */
+  configuredHosts(): Promise<ConfiguredHost[]>;
+  /** Changes how a host is named and reached. It keeps its place in the list. */
+  changeHost(id: string, host: HostAddress): Promise<void>;
+  removeHost(id: string): Promise<void>;
+  reconnect(id: string): Promise<void>;
+  /** Stores the verified key in known_hosts and connects. */
+  approveKey(id: string, fingerprint: string): Promise<void>;
+  /**
+   * Replaces the changed key of a host in the app's known_hosts by the verified one, and connects. `backup` is the path of the
+   * former file. It is null when the old key is recorded elsewhere, for example in ~/.ssh/known_hosts, which the app never changes.
+   */
+  replaceKey(id: string, fingerprint: string): Promise<{ backup: string | null }>;
+  /**
+   * Answers the question in the host's connection state. The secret is kept in memory, and with `remember` in the system's
+   * keychain. A one-time code is sent once, and is not kept.
+   */
+  giveSecret(id: string, question: SecretQuestion, secret: string, remember: boolean): Promise<void>;
+  /** Removes the secrets of a host from the system's keychain. */
+  forgetSecrets(id: string): Promise<void>;
+
+  installAgent(hostId: string): Promise<{ operation: string }>;
+  uninstallAgent(hostId: string): Promise<{ operation: string }>;
+  /** Upgrades the agents of a cluster to the version of this app, one node after the other. */
+  upgradeAgents(clusterId: string): Promise<{ operation: string }>;
+}

@@ -1,9 +1,17 @@
-/** Types for procedures that change the membership of a cluster without our agent: join, removal, QDevice, creation, separation. */
+/** Types for the procedures that change the membership of a cluster: creation, join, removal, QDevice, standby and separation. */
 import type { NodeAddress } from '../../../agent/core/changes/addresses/node-network.ts';
 import type { AddressChangeRequest } from '../../../agent/core/changes/addresses/plan-moves.ts';
 import type { DependentAnswer } from '../../../agent/core/changes/dependents/change.ts';
-import type { Check, CreateRequest, LivePlan, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
-import type { QDevicePlan as AgentQDevicePlan } from '../../../agent/rpc/api.ts';
+import type {
+  Check,
+  CreateRequest,
+  LinkAddress,
+  LivePlan,
+  PlainChange,
+  QDevicePlan as AgentQDevicePlan,
+  RemovalPlan as AgentRemovalPlan,
+} from '../../../agent/rpc/api.ts';
+import type { StopDetails } from './health.ts';
 
 export type ClusterTool = 'pvecm' | 'pcs' | 'crm';
 
@@ -101,6 +109,17 @@ export type RenamePlan =
   | { readonly live: LivePlan; readonly procedure?: undefined }
   | { readonly procedure: ProcedurePlan; readonly live?: undefined };
 
+/** The checks before a join, and the places that the hosts would get in the cluster. */
+export interface JoinPreflight {
+  readonly checks: readonly Check[];
+  /** In the order of the hosts, with one address for each link. Empty when one of them cannot be added. */
+  readonly places: readonly { readonly nodeId: number; readonly addresses: readonly LinkAddress[] }[];
+  /** Why several hosts can only join one after the other; null when they join together, and all or none of them. */
+  readonly apart: string | null;
+  /** Set on clusters without our agent. */
+  readonly procedure?: ProcedurePlan;
+}
+
 export interface MembershipCalls extends AddressCalls {
   /** Plans a new cluster on a Proxmox VE host. Null for a host that gets our agent. Changes nothing. */
   planCreation(hostId: string, request: CreateRequest): Promise<ProcedurePlan | null>;
@@ -112,4 +131,43 @@ export interface MembershipCalls extends AddressCalls {
   /** Changes nothing. */
   planRename(clusterId: string, nodeId: number, to: string): Promise<RenamePlan>;
   renameNode(clusterId: string, nodeId: number, to: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  /**
+   * Begins or ends the standby of a node: while it lasts the app gives no alarm when the node is down. High availability
+   * of Proxmox VE or Pacemaker moves what it runs there to other nodes.
+   */
+  setStandby(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
+  /** Asks the nodes for everything that the page cannot know about stopping this node, and `alongWith` at the same time. Changes nothing. */
+  askBeforeStop(clusterId: string, nodeId: number, alongWith?: readonly number[]): Promise<StopDetails>;
+  /** Plans this host as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
+  planWitness(clusterId: string, hostId: string): Promise<QDevicePlan>;
+  /** Installs the QDevice on the host, and has the nodes ask it. */
+  addWitness(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  removeWitness(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+
+  createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
+  preflightJoin(clusterId: string, hostIds: readonly string[], addresses?: JoinAddresses): Promise<JoinPreflight>;
+  join(
+    clusterId: string,
+    hostIds: readonly string[],
+    answers?: PlanAnswers,
+    addresses?: JoinAddresses,
+  ): Promise<{ operation: string }>;
+  /** Says what removing these nodes together would do. Changes nothing. */
+  planRemoval(clusterId: string, nodeIds: readonly number[]): Promise<RemovalPlan | null>;
+  /**
+   * Removes nodes from their cluster with one change. One that is reachable leaves in order. `isOff`: the user says that they are
+   * switched off; needed only when the cluster has no quorum without them and something still answers at their addresses.
+   */
+  removeNodes(
+    clusterId: string,
+    nodeIds: readonly number[],
+    isOff: boolean,
+    answers?: PlanAnswers,
+  ): Promise<{ operation: string }>;
+  /** Makes a host that was removed from its cluster while it was off a host of its own. */
+  standAlone(hostId: string): Promise<{ operation: string }>;
+  /** Ends the cluster: every node becomes a host of its own. */
+  dissolve(clusterId: string): Promise<{ operation: string }>;
+  /** Says what the change would do to guests, HA and the rest, or rejects with a refusal. Empty when no connected agent has this call. */
+  dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
 }

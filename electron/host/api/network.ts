@@ -1,0 +1,48 @@
+/** Types for network tests, and for the history of the links. */
+import type { Cell } from '../../../agent/core/health/network/facts.ts';
+import type { NetworkFinding } from '../../../agent/core/health/network/rules.ts';
+import type { Check } from '../../../agent/rpc/api.ts';
+import type { LinkHistory, LinkHistoryQuery } from './health.ts';
+
+/** One way of a network test, from one host to another on one link. */
+export type NetworkCell = Cell;
+export type { NetworkFinding };
+
+/** The last network test of a cluster, or of the hosts that are in none. */
+export interface NetworkTest {
+  readonly operation: string;
+  readonly clusterId: string | null;
+  readonly startedMs: number;
+  /** Null while it runs. */
+  readonly endedMs: number | null;
+  /** From 0 to 1. */
+  readonly progress: number;
+  /** From each host to each other on each link. */
+  readonly packets: number;
+  readonly hosts: readonly { readonly id: number; readonly name: string; readonly hostId: string | null }[];
+  readonly links: readonly number[];
+  readonly cells: readonly NetworkCell[];
+  /** The worst first. */
+  readonly findings: readonly NetworkFinding[];
+}
+
+export interface NetworkTestRequest {
+  /** Null tests free hosts only. */
+  readonly clusterId: string | null;
+  /** Hosts without a cluster that take part too. */
+  readonly freeHostIds: readonly string[];
+  readonly packets: number;
+  readonly intervalMs: number;
+  /** Then one packet a second for this time. */
+  readonly soakS: number;
+  /** Also where the cluster does not use it. */
+  readonly multicast: boolean;
+}
+
+export interface NetworkCalls {
+  /** A second of packets between the host and all free hosts; nothing when there is no other. */
+  checkNetwork(hostId: string): Promise<Check[]>;
+  testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;
+  /** Round trip, loss and retransmits over time. */
+  linkHistory(clusterId: string, query: LinkHistoryQuery): Promise<LinkHistory>;
+}
