@@ -15,11 +15,11 @@ import {
   isBlocked,
   listDueQuestions,
   listSignQuestions,
-  PMXCFS_SIGNS,
   readsPmxcfs,
 } from '../../../agent/core/read-host/observation/signs.ts';
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
+import { askDueQuestions, ContactAnswers, HANG_PROBE } from './contact-answers.ts';
 import { toReading, type HostReading } from './host-reading.ts';
 import { FenceTester } from './fence-tester.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';
@@ -154,86 +154,49 @@ export class HostWatcher {
     retriesLogins,
   }: Contact): Promise<HostReading> {
     const last = this.#last;
-    const answers = new Map(this.#answers);
-    if (this.#fenceTester.answer !== null) answers.set(FENCE_LOGINS, this.#fenceTester.answer);
-    const ask = async (questions: readonly Question[], atMs = Date.now()): Promise<void> => {
-      if (questions.length > 0)
-        for (const [name, answer] of await this.ask(questions)) answers.set(name, { ...answer, atMs });
-    };
-    // On a busy node a question may time out once. One that also timed out in the last contact would only delay this one.
-    const isNewlyLate = ({ name }: Question): boolean =>
-      answers.get(name)?.kind === 'late' && this.#answers.get(name)?.kind !== 'late';
-    const askTwice = async (questions: readonly Question[], atMs?: number): Promise<void> => {
-      await ask(questions, atMs);
-      await ask(questions.filter(isNewlyLate));
-    };
+    const answers = new ContactAnswers(this.#answers, (questions) => this.ask(questions));
+    if (this.#fenceTester.answer !== null) answers.all.set(FENCE_LOGINS, this.#fenceTester.answer);
     const read = (): HostReading =>
       toReading(
-        withoutControlCharacters(readObservation(answers, Date.now(), last?.observation)),
-        readSecrets(answers),
+        withoutControlCharacters(readObservation(answers.all, Date.now(), last?.observation)),
+        readSecrets(answers.all),
       );
     // Pacemaker and pmxcfs are slow to answer while the membership changes, so that is shown before they are asked.
     const isReported = this.#events.isAgentReporting?.() === true;
     if (announced.has('ring') && last !== null && !isReported) {
-      await ask(MEMBERSHIP_QUESTIONS);
+      await answers.ask(MEMBERSHIP_QUESTIONS);
       const early = read();
       if (early.observation.engine.state === 'known' && !this.#isClosed) this.#events.observed(early);
     }
-    const contact = { answers, last: last?.observation ?? null, nowMs: Date.now(), isReported };
+    const contact = { answers: answers.all, last: last?.observation ?? null, nowMs: Date.now(), isReported };
     const signs = listSignQuestions(contact, isThorough || announced.size > 0);
-    await askTwice(signs);
+    await answers.askWithRetry(signs);
     const changes = new Set([...announced, ...findChanges(this.#answers, contact)]);
     const testsLogins =
       isComplete && !retriesLogins
         ? this.#refusedAtMs.length === 0
         : mayTestLogins(this.#refusedAtMs, contact.nowMs, retriesLogins);
     const usual: readonly Question[] = isComplete ? QUESTIONS : listDueQuestions(contact, changes, isThorough);
-    const isWanted = (question: Question): boolean => usual.includes(question) || !answers.has(question.name);
+    const isWanted = (question: Question): boolean => usual.includes(question) || !answers.all.has(question.name);
     const due = (asksRest ? QUESTIONS.filter(isWanted) : usual).filter(
       ({ name }) => name !== 'peer-logins' || testsLogins,
     );
-    const blocked = due.filter((question) => isBlocked(question, signs, answers));
-    for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
+    const blocked = due.filter((question) => isBlocked(question, signs, answers.all));
+    answers.markLate(blocked);
     // A daemon that hangs may leave a minute until a reset, and several of the other questions wait for it too.
-    if (last !== null && !isReported && blocked.some(isNewlyLate) && !this.#isClosed) {
-      if (blocked.some(readsPmxcfs)) await ask(pickQuestions('tree-hangs'));
+    if (last !== null && !isReported && blocked.some(answers.isNewlyLate) && !this.#isClosed) {
+      if (blocked.some(readsPmxcfs)) await answers.ask(HANG_PROBE);
       this.#events.observed(read());
     }
-    // pmxcfs may have begun to hang since its sign. One read finds that out, and the others would each wait in vain.
     const open = due.filter((question) => !blocked.includes(question));
-    const [firstRead, ...otherReads] = open.filter(readsPmxcfs);
-    const askedAtMs = Date.now();
-    await askTwice([...open.filter((question) => !readsPmxcfs(question)), ...(firstRead ? [firstRead] : [])]);
-    let hasStopped = firstRead !== undefined && answers.get(firstRead.name)?.kind === 'late';
-    // Reports a hung write in /etc/pve at once. The remaining reads may wait for that write, which would delay the alarm.
-    const showNewHang = (): void => {
-      const probe = answers.get('tree-hangs');
-      if (last === null || hasHungMount(last.observation) || probe?.kind !== 'said' || probe.text === '') return;
-      if (!this.#isClosed) this.#events.observed(read());
-    };
-    if (!hasStopped) showNewHang();
-    // Send one read at a time. If pmxcfs stops responding midway, the rest are skipped instead of each waiting for its timeout.
-    for (const question of otherReads) {
-      if (hasStopped) break;
-      await ask([question], askedAtMs);
-      if (!isNewlyLate(question)) continue;
-      await ask(pickQuestions('tree-conf'));
-      hasStopped = answers.get('tree-conf')?.kind === 'late';
-      if (hasStopped) break;
-      await ask(pickQuestions('tree-hangs'));
-      showNewHang();
-      await ask([question]);
-    }
-    if (hasStopped) {
-      for (const { name } of [PMXCFS_SIGNS, ...pickQuestions('tree-conf'), ...otherReads])
-        answers.set(name, { kind: 'late', atMs: Date.now() });
-      await ask(pickQuestions('tree-hangs'));
-    }
+    await askDueQuestions(answers, open, () => {
+      if (last !== null && !hasHungMount(last.observation) && !this.#isClosed) this.#events.observed(read());
+    });
 
     const reading = read();
     if (due.some(({ name }) => name === 'peer-logins'))
       this.#refusedAtMs = hasRefusedLogin(reading.observation) ? [...this.#refusedAtMs.slice(-5), Date.now()] : [];
-    [this.#answers, this.#last] = [answers, reading];
+    [this.#answers, this.#last] = [answers.all, reading];
     if (this.#isClosed) return reading;
     this.#events.observed(reading);
     if (last !== null && changes.has('software')) this.#events.softwareChanged();
