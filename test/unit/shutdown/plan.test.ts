@@ -32,6 +32,15 @@ test("Ceph's monitors power off last, and an administrator's noout is left alone
   assert.equal(pick(listSteps(withCeph(false))).length, 4);
 });
 
+test('the plan lists the stop of pcsd before the power-off, only on a Pacemaker cluster', () => {
+  const pick = (steps: string[]): string[] => steps.filter((step) => /pcsd|Power off/.test(step));
+  assert.deepEqual(pick(listSteps({ kind: 'pacemaker' })), [
+    'all nodes: Stop pcsd, if it is running',
+    'all nodes: Power off',
+  ]);
+  assert.deepEqual(pick(listSteps({})), ['all nodes: Power off']);
+});
+
 test('a backup refuses the shutdown, unless it has a time limit', () => {
   const nodes = [nodeOf(1, { guests: [guestOf(100, null, 'backup')] })];
   assert.match(findRefusal({ nodes }), /VM 100 is locked \(backup\)/);

@@ -139,6 +139,7 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
   if (hasPacemaker) add('Stop all resources', 'crm_attribute --name stop-all-resources --update true', first);
   if (flagging.length > 0) add('Set noout in Ceph', 'ceph osd set noout', flagging);
   if (hasPacemaker) add('Stop Pacemaker', 'systemctl stop pacemaker');
+  if (kind === 'pacemaker') add('Stop pcsd, if it is running', 'systemctl stop pcsd pcsd-ruby');
   for (const group of [others, monitors]) if (group.length > 0) add('Power off', 'systemctl poweroff', group);
   add('After the next boot, wait for all nodes', null);
   if (hasPacemaker) add('Start Pacemaker', 'systemctl start pacemaker');
