@@ -289,7 +289,7 @@ export class HostApp {
         ({ clusterId, hostIds }) => !this.#fleet.demos.hasEnded(clusterId ?? hostIds[0] ?? ''),
       ),
       networkTests: this.#networkTests.views(),
-      lab: this.#fleet.lab(),
+      lab: this.#fleet.lab.view(),
       offersDemo: this.#fleet.demos.isOffered,
       canRemember: this.#fleet.remembered.isAvailable,
       ...(this.#shell === 'electron' && { staysInTray: this.#fleet.tray.stays }),

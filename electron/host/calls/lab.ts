@@ -8,22 +8,22 @@ export const labCalls = {
   labKill: {
     input: z.tuple([nodeName]),
     permission: 'always',
-    run: ({ fleet }, name) => fleet.withLab((lab) => lab.kill(name)),
+    run: ({ fleet }, name) => fleet.lab.change((lab) => lab.kill(name)),
   },
   labStart: {
     input: z.tuple([nodeName]),
     permission: 'always',
-    run: ({ fleet }, name) => fleet.withLab((lab) => lab.start(name)),
+    run: ({ fleet }, name) => fleet.lab.change((lab) => lab.start(name)),
   },
   labCut: {
     input: z.tuple([z.array(nodeName).min(1, 'Select at least one node.').max(64)]),
     permission: 'always',
-    run: ({ fleet }, names) => fleet.withLab((lab) => lab.cut(names)),
+    run: ({ fleet }, names) => fleet.lab.change((lab) => lab.cut(names)),
   },
   labHeal: {
     input: z.tuple([]),
     permission: 'always',
-    run: ({ fleet }) => fleet.withLab((lab) => lab.heal()),
+    run: ({ fleet }) => fleet.lab.change((lab) => lab.heal()),
   },
 } satisfies Partial<Calls>;
 
@@ -32,23 +32,23 @@ export const demoCalls = {
   startDemo: {
     input: z.tuple([z.enum(['agent', 'proxmox']).optional()]),
     permission: 'always',
-    run: ({ fleet }, kind) => fleet.startDemo(kind),
+    run: ({ fleet }, kind) => fleet.lab.startDemo(kind),
   },
   leaveDemo: {
     input: z.tuple([]),
     permission: 'always',
-    run: ({ fleet }) => fleet.leaveDemo(),
+    run: ({ fleet }) => fleet.lab.leaveDemo(),
   },
   labCutLink: {
     input: z.tuple([nodeName, link]),
     permission: 'always',
     run: ({ fleet }, name, number) =>
-      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo is not running.'))),
+      fleet.lab.change((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo is not running.'))),
   },
   labReplaceKey: {
     input: z.tuple([nodeName]),
     permission: 'always',
     run: ({ fleet }, name) =>
-      fleet.withLab((lab) => lab.replaceKey?.(name) ?? Promise.reject(new Error('The demo is not running.'))),
+      fleet.lab.change((lab) => lab.replaceKey?.(name) ?? Promise.reject(new Error('The demo is not running.'))),
   },
 } satisfies Partial<Calls>;

@@ -2,18 +2,15 @@
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
-import { messageOf } from '../../../agent/core/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
-import type { Lab, LabStatus } from '../../lab/lab.ts';
+import type { Lab } from '../../lab/lab.ts';
 import type {
   Capabilities,
   ClusterMark,
   ClusterState,
   ClusterView,
-  DemoKind,
   HostAddress,
   HostView,
-  LabView,
   SecretQuestion,
 } from '../api.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
@@ -22,6 +19,7 @@ import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';
 import { DemoRuns, isOfDemo, type DemoOptions } from './demo-runs.ts';
+import { FleetLab, type LabLogin } from './fleet-lab.ts';
 import { FleetSettings, type ListedHosts, type Visit } from './fleet-settings.ts';
 import { withoutDefaultName } from './host-names.ts';
 import { informHosts } from './inform-hosts.ts';
@@ -72,9 +70,6 @@ interface FleetEvents {
   inspected(host: RemoteHost, facts: HostReading): void;
 }
 
-/** How often the lab is checked for changes made on the command line, in milliseconds. */
-const LAB_EVERY_MS = 1000;
-
 export class Fleet {
   readonly #options: FleetOptions;
   readonly #events: FleetEvents;
@@ -84,20 +79,25 @@ export class Fleet {
   readonly remembered: RememberedSecrets;
   readonly tray: TraySetting;
   readonly demos: DemoRuns;
-  readonly #labTimer: NodeJS.Timeout | null;
+  readonly lab: FleetLab;
   #ageTimer: NodeJS.Timeout;
   /** The hosts whose data was old at the last check. */
   #old = '';
   readonly #settings: FleetSettings;
   #views: ClusterView[] = [];
   #stale = true;
-  #labStatus: LabStatus | null = null;
-  #labBusy = false;
 
   constructor(options: FleetOptions, events: FleetEvents) {
     this.#options = options;
     this.#events = events;
     this.demos = new DemoRuns(options.lab === null ? options : {});
+    this.lab = new FleetLab(options.lab, this.demos, {
+      hosts: this.#hosts,
+      open: (id, entry, login) => this.#open(id, entry, login),
+      isUnwatched: () => events.isUnwatched(),
+      warn: (message) => this.#note('warning', message),
+      changed: () => this.#changed(),
+    });
     // Puts a damaged file of secrets aside, before they are read.
     this.#settings = new FleetSettings(options.settingsDirectory, options.visit);
     this.remembered = new RememberedSecrets(options.settingsDirectory, options.keychain ?? null, (warning) =>
@@ -107,10 +107,8 @@ export class Fleet {
     for (const warning of this.#settings.warnings) this.#note('warning', warning);
     for (const { id, host } of this.#settings.hosts) this.#open(id, host, null);
     for (const host of options.capture?.hosts ?? []) this.#hosts.set(host.id, host);
-    this.#labTimer =
-      options.lab === null ? null : setInterval(() => void (events.isUnwatched() || this.refreshLab()), LAB_EVERY_MS);
     this.#ageTimer = setTimeout(() => this.#checkAge());
-    void this.refreshLab();
+    void this.lab.refresh();
   }
 
   hosts(): HostView[] {
@@ -334,88 +332,8 @@ export class Fleet {
     this.remembered.forget(id);
   }
 
-  lab(): LabView | null {
-    const status = this.#labStatus;
-    if (status === null) return null;
-    const demo = this.demos.view();
-    return {
-      starting: this.demos.present?.isStarting ?? status.starting,
-      nodes: status.nodes.map(({ name, state, cut, cutLinks }) => ({
-        name,
-        state,
-        cut,
-        hostId: this.#labHostId(name),
-        ...(cutLinks && { cutLinks }),
-      })),
-      canCut: status.kind !== 'processes',
-      ...(demo !== null && { demo }),
-    };
-  }
-
-  /** Starts the demo, in place of one that runs. */
-  async startDemo(kind: DemoKind = 'agent'): Promise<void> {
-    this.demos.start(kind, () => void this.refreshLab().then(() => this.#changed()));
-    this.#dropSimulatedHosts();
-    await this.refreshLab();
-  }
-
-  leaveDemo(): void {
-    if (this.demos.present === null) return;
-    this.demos.end();
-    this.#dropSimulatedHosts();
-  }
-
-  #dropSimulatedHosts(): void {
-    for (const host of this.#hosts.values()) {
-      if (!host.simulated) continue;
-      host.stop();
-      this.#hosts.delete(host.id);
-    }
-    this.#labStatus = null;
-    this.#changed();
-  }
-
-  get #lab(): Lab | null {
-    return this.#options.lab ?? this.demos.present?.demo ?? null;
-  }
-
-  #labHostId(name: string): string {
-    return this.demos.present === null ? `lab-${name}` : `${this.demos.present.name}:host:${name}`;
-  }
-
-  /** Changes the lab, and then reads its state again, also after a failure. */
-  async withLab(work: (lab: Lab) => Promise<void>): Promise<void> {
-    const lab = this.#lab;
-    if (lab === null) throw new Error('No lab is running. Start one with "npm run lab -- up".');
-    // A cluster that is broken on purpose may never be whole.
-    if (this.demos.present !== null) this.demos.present.isStarting = false;
-    try {
-      await work(lab);
-    } finally {
-      await this.refreshLab();
-    }
-  }
-
-  /** Reads the state of the lab and updates its hosts. Never rejects. */
-  async refreshLab(): Promise<void> {
-    const lab = this.#lab;
-    // The demo answers at once, and nobody looks at it again later.
-    if (lab === null || (this.#labBusy && this.demos.present === null)) return;
-    this.#labBusy = true;
-    try {
-      const status = await lab.status();
-      if (lab === this.#lab) this.#updateLabHosts(status);
-    } catch (error) {
-      if (this.#labStatus !== null) this.#note('warning', `The lab is not responding: ${messageOf(error)}`);
-      this.#labStatus = null;
-      this.#changed();
-    } finally {
-      this.#labBusy = false;
-    }
-  }
-
   close(): void {
-    if (this.#labTimer !== null) clearInterval(this.#labTimer);
+    this.lab.close();
     clearTimeout(this.#ageTimer);
     for (const host of this.#hosts.values()) host.stop();
     this.#hosts.clear();
@@ -435,35 +353,7 @@ export class Fleet {
     if (!isSame || this.#clusters.settling) this.#changed();
   }
 
-  #updateLabHosts(status: LabStatus): void {
-    const before = this.#labStatus;
-    if (JSON.stringify(before) === JSON.stringify(status)) return;
-    this.#labStatus = status;
-    const present = new Set(status.nodes.map(({ name }) => this.#labHostId(name)));
-    for (const host of this.#hosts.values()) {
-      if (!host.lab || present.has(host.id)) continue;
-      host.stop();
-      this.#hosts.delete(host.id);
-    }
-    for (const { name, address, port, state, cut } of status.nodes) {
-      const id = this.#labHostId(name);
-      const known = this.#hosts.get(id);
-      if (known !== undefined && (known.entry.address !== address || known.entry.port !== port)) {
-        known.stop();
-        this.#hosts.delete(id);
-      }
-      if (!this.#hosts.has(id)) {
-        const entry = { name: '', address, port, user: status.user, identityFile: status.identityFile };
-        this.#open(id, entry, { knownHosts: status.knownHostsFile, nodeName: name });
-      }
-      const previous = before?.nodes.find((node) => node.name === name);
-      const returned = (previous?.state === 'stopped' && state === 'running') || (previous?.cut === true && !cut);
-      if (returned) known?.reconnect();
-    }
-    this.#changed();
-  }
-
-  #open(id: string, entry: HostAddress, ofLab: { knownHosts: string; nodeName: string } | null): void {
+  #open(id: string, entry: HostAddress, ofLab: LabLogin | null): void {
     const noteNews = (): void => (ofLab === null ? undefined : this.demos.noteNews());
     // The constructor already triggers callbacks, but none reads `host` before it is assigned.
     const options: RemoteHostOptions = {

@@ -148,7 +148,7 @@ const addressChange = changeAddressesWith(openAdoptedCluster, ({ fleet }, trial,
     where,
     async run() {
       await demoOf(fleet).simulate((model) => commits && moveServers(model, plan.moves, plan.files.final));
-      await fleet.refreshLab();
+      await fleet.lab.refresh();
     },
   })),
 );

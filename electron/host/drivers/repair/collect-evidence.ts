@@ -132,7 +132,7 @@ async function repeatRefusedConnection(host: RemoteHost): Promise<void> {
 
 /** The lab knows which of its nodes are off. Their addresses belong to this machine, and keep responding. */
 function listStoppedLabNodes(fleet: Fleet, { members }: ClusterView): number[] {
-  const stopped = fleet.lab()?.nodes.filter(({ state }) => state === 'stopped') ?? [];
+  const stopped = fleet.lab.view()?.nodes.filter(({ state }) => state === 'stopped') ?? [];
   return members.flatMap(({ hostId, nodeId }) => (stopped.some((node) => node.hostId === hostId) ? nodeId : []));
 }
 

@@ -124,7 +124,7 @@ export class Shutdowns {
     if (phase !== 'off' && phase !== 'starting') throw new Error(title);
     const off = record.nodes.filter(({ name }) => !this.#reportsOf(record).has(name));
     const isSimulated = this.#hostsOf(record).some(({ simulated }) => simulated);
-    if (isSimulated) await this.#fleet.withLab((lab) => lab.start(...off.map(({ name }) => name)));
+    if (isSimulated) await this.#fleet.lab.change((lab) => lab.start(...off.map(({ name }) => name)));
     const wasSent = await Promise.all(off.map(async ({ nics }) => isSimulated || sendWakePackets(nics)));
     this.#woken.clear();
     for (const host of this.#hostsOf({ nodes: off })) {
