@@ -294,6 +294,29 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     await until('pve3 in the app', 60_000, () => on.ringOf(3) && !isGone() && on.knowsAllFiles());
   });
 
+  test('rules cannot be kept during a split brain, but they can be rolled back', async (t) => {
+    const old = read('pve1', FILE);
+    const dropRing = ['INPUT', 'OUTPUT'].map((chain) => `${chain} -p udp --dport 5405 -j DROP`);
+    await hosts.run('pve3', 'service corosync stop');
+    t.after(async () => {
+      await hosts.on('pve3', `service corosync stop; ${dropRing.map((rule) => `iptables -D ${rule}`).join('; ')}`);
+      await hosts.run('pve3', 'service corosync start');
+      await until('a whole ring', 60_000, () => on.ringOf(3) && NAMES.every(hasQuorum));
+    });
+    await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
+    await onTrial(rules('IN DROP -p tcp -dport 2049'));
+    for (const rule of dropRing) await hosts.run('pve3', `iptables -I ${rule}`);
+    await hosts.run('pve3', 'service corosync start');
+    await until(
+      'the forced quorum',
+      20_000,
+      async () => (await hosts.on('pve3', 'corosync-quorumtool -e 1')).code === 0,
+    );
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /cannot be kept during a split brain/);
+    await on.app.api.rollBackFirewall(on.cluster.id);
+    assert.equal(read('pve1', FILE), old);
+  });
+
   test('a node that has missed a change is reported, and bringBack refuses it while its /etc/pve would win', async () => {
     await hosts.run('pve3', 'service corosync stop');
     await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
