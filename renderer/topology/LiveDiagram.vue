@@ -21,6 +21,7 @@ import {
   listLiveNodes,
   listLivePorts,
   withDraft,
+  withDraftLinks,
   withProblems,
 } from './live-parts.ts';
 import LiveVotes from './LiveVotes.vue';
@@ -80,7 +81,9 @@ const parts = computed<readonly NodeState[]>((former = []) =>
   }),
 );
 const bars = computed(() =>
-  showsEdits.value && draft.ring.links.some(({ mark }) => mark !== null) ? drafted.links.value : links,
+  showsEdits.value && draft.ring.links.some(({ mark }) => mark !== null)
+    ? withDraftLinks(links, drafted.links.value)
+    : links,
 );
 const ports = steady(() =>
   listLivePorts(cluster, parts.value, bars.value, whatIf.value, showsEdits.value ? draft.ring : null),

@@ -203,6 +203,13 @@ export function withDraft(live: readonly NodeState[], drafted: readonly NodeStat
   return members.toSpliced(members.filter(({ nodeId }) => nodeId !== undefined).length, 0, ...added);
 }
 
+/** Lays the links of the draft over those of the cluster. Each keeps its state, because the draft moves no traffic until it is applied. */
+export const withDraftLinks = (live: readonly LinkState[], drafted: readonly LinkState[]): LinkState[] =>
+  drafted.map((own) => {
+    const { isMeasured = false, role = 'unused' } = live.find(({ link }) => link === own.link) ?? {};
+    return { ...own, isMeasured, role };
+  });
+
 /** `draft` is null unless the diagram shows its edits. */
 export function listLivePorts(
   cluster: ClusterView,
