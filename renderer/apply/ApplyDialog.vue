@@ -12,6 +12,7 @@ import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../electron/hos
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
+import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
@@ -41,6 +42,7 @@ const { cluster, text, current, digest, machines, profile, problems, rollbacks }
 const emit = defineEmits<{ close: []; started: [planned: string] }>();
 
 const drawer = useDrawer();
+const fleet = useFleet();
 const plan = shallowRef<ConfPlan | null>(null);
 const planning = useCall();
 const starting = useCall();
@@ -145,6 +147,10 @@ const title = computed(() =>
     @close="emit('close')"
   >
     <div class="stack">
+      <Banner v-if="fleet.mark.readOnly" data-testid="apply-read-only">
+        {{ cluster.name }} is in read-only mode. To apply this plan, close it and click "Allow changes" at the top of
+        the page.
+      </Banner>
       <WakeOffer :cluster-id="cluster.id" @returned="starting.busy.value || look()" />
       <Loading v-if="planning.busy.value" text="Checking the nodes" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
@@ -176,7 +182,7 @@ const title = computed(() =>
       <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
-        :disabled="plan === null || refusal !== null"
+        :disabled="plan === null || refusal !== null || fleet.mark.readOnly"
         :busy="starting.busy.value"
         data-testid="apply-go"
         @click="go()"

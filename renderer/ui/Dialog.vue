@@ -9,7 +9,7 @@ import {
   DialogRoot,
   DialogTitle,
 } from 'reka-ui';
-import { nextTick, onScopeDispose, type VNode } from 'vue';
+import { nextTick, onScopeDispose, useTemplateRef, type VNode } from 'vue';
 import Button from './Button.vue';
 import IconButton from './IconButton.vue';
 import ResetCountdown from './ResetCountdown.vue';
@@ -58,6 +58,17 @@ function focusFirst(event: Event): void {
   if (!(target instanceof HTMLElement)) return;
   event.preventDefault();
   (target.querySelector<HTMLElement>('[autofocus]') ?? target).focus();
+}
+
+const body = useTemplateRef('body');
+/** The error that answers a button of the footer may appear outside the visible part of a long dialog. The button would then seem dead. */
+const errors = new MutationObserver((records) => {
+  const added = records.flatMap(({ addedNodes }) => [...addedNodes]).filter((node) => node instanceof HTMLElement);
+  if (added.length === 1 && added[0]?.matches('.banner.bad')) added[0].scrollIntoView({ block: 'nearest' });
+});
+onScopeDispose(() => errors.disconnect());
+function revealErrors(): void {
+  if (body.value !== null) errors.observe(body.value, { childList: true, subtree: true });
 }
 
 /** Enter is a line break in these, so it takes Ctrl+Enter to submit. */
@@ -109,7 +120,7 @@ async function submit(event: KeyboardEvent): Promise<void> {
             <IconButton label="Close" :icon="X" />
           </DialogClose>
         </header>
-        <div class="body">
+        <div ref="body" class="body">
           <slot />
         </div>
         <footer v-if="pending !== null" class="actions" data-testid="discard-question">
@@ -119,7 +130,7 @@ async function submit(event: KeyboardEvent): Promise<void> {
             >Keep editing</Button
           >
         </footer>
-        <footer v-else-if="$slots['actions'] !== undefined" class="actions">
+        <footer v-else-if="$slots['actions'] !== undefined" class="actions" @click.capture="revealErrors()">
           <slot name="actions" :close="close" />
         </footer>
       </DialogContent>
