@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { ref } from 'vue';
+import { computed, ref } from 'vue';
 import type { StopKind } from '../../agent/core/may-stop/facts.ts';
 import MigrateAway from '../guests/MigrateAway.vue';
 import FindingList from '../health/FindingList.vue';
@@ -15,6 +15,7 @@ const {
   kind = 'off',
   onlyObjections = false,
   isAnswer = false,
+  yesText = undefined,
 } = defineProps<{
   clusterId: string;
   nodeId: number;
@@ -23,10 +24,15 @@ const {
   onlyObjections?: boolean;
   /** It stands below the question whether the node may stop. Elsewhere a green "Yes" would recommend the action. */
   isAnswer?: boolean;
+  /** Replaces the words for a plain yes, where the dialog is about more than stopping the node. */
+  yesText?: string | undefined;
 }>();
 
 const { answer, error, facts } = useStopAnswer(clusterId, nodeId, kind);
 const isExplained = ref(false);
+const headline = computed(
+  () => (answer.value?.answer === 'yes' && yesText) || (isAnswer ? answer.value?.headline : answer.value?.statement),
+);
 const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
 
@@ -39,7 +45,7 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
     :data-answer="answer.answer"
   >
     <div class="answer">
-      <p class="headline" data-testid="may-stop-headline">{{ isAnswer ? answer.headline : answer.statement }}</p>
+      <p class="headline" data-testid="may-stop-headline">{{ headline }}</p>
       <FindingList v-if="isExplained" :findings="answer.findings" plain />
       <p v-if="error !== null">Some checks could not be completed: {{ error }}</p>
       <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />

@@ -133,7 +133,8 @@ const remove = async (): Promise<void> =>
       :cluster-id="clusterId"
       :node-id="nodeId"
       :kind="removal === 'must-be-off' ? 'off' : 'leave'"
-      :only-objections="removal === 'stops-corosync'"
+      :only-objections="removal === 'stops-corosync' || (removal === 'leaves' && planning.error.value !== null)"
+      :yes-text="removal === 'must-be-off' ? `The cluster can run without ${name}` : undefined"
     />
     <Loading v-if="planning.busy.value" text="Checking the cluster" />
     <template v-if="plan !== null">

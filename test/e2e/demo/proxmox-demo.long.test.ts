@@ -98,6 +98,36 @@ async function startFromFirstScreen(): Promise<void> {
   await page.getByTestId('view-ring').click();
 }
 
+/** A draft changes no state on Topology, and read-only mode stops it in the review. */
+async function preferLinkInReadOnlyMode(): Promise<void> {
+  const { id } = demo.cluster('pve-demo');
+  const readRoles = (): Promise<string[]> => page.getByTestId('ring').locator('.link-bar .role').allInnerTexts();
+  await page.getByTestId('legend-link-1').click({ button: 'right' });
+  await page.getByRole('menuitem', { name: 'Prefer this link' }).click();
+  await page.getByTestId('legend-link-1').getByText('priority 2').waitFor();
+  assert.deepEqual(await readRoles(), ['active', 'standby']);
+  await showInBothThemes('1-draft');
+  await demo.api.markCluster(id, { colour: null, readOnly: true });
+  await page.getByTestId('draft-review').click();
+  await page.getByTestId('plan-nodes').waitFor();
+  await page.getByTestId('apply-read-only').waitFor();
+  assert.ok(await page.getByTestId('apply-go').isDisabled());
+  await showInBothThemes('1-read-only');
+  await page.keyboard.press('Escape');
+  await page.getByTestId('allow-changes').click();
+  await page.getByTestId('draft-discard').click();
+}
+
+/** A running node cannot be removed, and no other sentence of the dialog says otherwise. */
+async function tryToRemoveRunningNode(): Promise<void> {
+  await node('pve2', 'member').click({ button: 'right', position: { x: 150, y: 12 } });
+  await page.getByTestId('menu-remove-node').click();
+  await page.getByTestId('remove-dialog').getByText('pve2 is running.').waitFor();
+  assert.equal(await page.getByTestId('may-stop-headline').innerText(), 'The cluster can run without pve2');
+  await showInBothThemes('1-remove');
+  await page.keyboard.press('Escape');
+}
+
 /** A token change shows a timeline, few commands and the full script, and is kept. */
 async function changeToken(): Promise<void> {
   await findNext('Change a setting').click();
@@ -215,6 +245,8 @@ async function visitEveryScreen(): Promise<void> {
 test('a newcomer edits, applies, sees a rollback, drags in a node, loses a node and repairs', async () => {
   try {
     await startFromFirstScreen();
+    await preferLinkInReadOnlyMode();
+    await tryToRemoveRunningNode();
     await changeToken();
     await seeRollback();
     await dragInNode();
