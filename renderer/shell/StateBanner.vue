@@ -2,6 +2,7 @@
 import { CircleAlert, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { isAbsence } from '../../agent/core/health/causes.ts';
 import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
@@ -13,7 +14,7 @@ import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useHealth } from '../health/store.ts';
-import { offerRepair } from '../stores/repair-offer.ts';
+import { isRepairedByOffer, offerRepair } from '../stores/repair-offer.ts';
 import { whatIf } from '../topology/what-if.ts';
 import Button from '../ui/Button.vue';
 import { clockTime } from '../words/time.ts';
@@ -111,16 +112,26 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
   const isSlow = isSound && !isUrgent;
   const describe = (part: typeof alarm): string =>
     describeAlarm(part, isCounting ? now.value : undefined, health.shown?.guests);
+  const action = isSlow ? null : chooseAction(cluster);
+  const rest = [...alarm.toSpliced(0, 1), ...(action?.testId === 'repair' ? describeRepaired(cluster) : [])];
   return {
     id: 'cluster-trouble',
     isBad: isUrgent || verdictTone(cluster.health) === 'bad',
     ...(isSlow
       ? { sentence: 'The nodes are responding slowly.' }
-      : { sentence: describe(alarm.toSpliced(1)), rest: describe(alarm.toSpliced(0, 1)) }),
+      : { sentence: describe(alarm.toSpliced(1)), rest: describe(rest) }),
     ...(asOfMs !== null && { note: `State as of ${clockTime(asOfMs)}` }),
     isCounting,
-    action: isSlow ? null : chooseAction(cluster),
+    action,
   };
+}
+
+/** The repair may begin with another fault than the worst one. If the alarm did not name that fault, its button would seem unrelated. */
+function describeRepaired(cluster: ClusterView): string[] {
+  const repaired = health.problems.find(({ finding }) => isRepairedByOffer(cluster, finding));
+  if (repaired === undefined || repaired === health.problems[0] || repaired.findings.some(isAbsence)) return [];
+  const isTold = [repaired.brief, repaired.cause].some((sentence) => cluster.health.alarm.includes(sentence));
+  return isTold ? [] : [repaired.brief];
 }
 
 /** The button fixes the fault if the app can do that. Otherwise it leads to the cause. */

@@ -1,5 +1,5 @@
 /** Decides where the page offers a repair, and with which words. */
-import { isFixedByDefault, withEffects, type Finding } from '../../agent/core/health/finding.ts';
+import { findingKey, isFixedByDefault, withEffects, type Finding } from '../../agent/core/health/finding.ts';
 import { isOfferedFor, listNotes } from '../../agent/core/repair/diagnosis.ts';
 import { offerFixes, type Offer } from '../../agent/core/repair/offer.ts';
 import { lowerFirst } from '../../agent/core/typography.ts';
@@ -80,6 +80,12 @@ export const offerRepair = (cluster: ClusterView, found?: Finding): RepairOffer 
   canRepair(cluster)
     ? toButton(cluster, found === undefined ? findClusterOffer(cluster) : findOffer(cluster, found))
     : null;
+
+/** Tells whether the button for the whole cluster repairs this finding. */
+export function isRepairedByOffer(cluster: ClusterView, found: Finding): boolean {
+  const offer = findClusterOffer(cluster);
+  return offer !== null && (offer.request.fixes?.[findingKey(found)] === true || isOfferedFor(offer, found));
+}
 
 /** The choice of a side that no finding calls for. */
 export const offerSideChoice = (cluster: ClusterView): RepairOffer | null =>

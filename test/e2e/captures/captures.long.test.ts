@@ -111,6 +111,11 @@ test('the broken sample shows the commands of its repair', async () => {
   await page.getByTestId('sample-pacemaker').click();
   await page.getByTestId('capture-bar').waitFor();
   await page.getByTestId('findings').waitFor();
+  // The button of the alarm repairs the second fault, so the alarm names both.
+  await page
+    .getByTestId('cluster-trouble')
+    .getByText(/^Fencing is disabled.* hp3 has a different cluster key/)
+    .waitFor();
   await view.screenshot('captures/pacemaker');
   await repairButtonIn(page).first().click();
   await page.getByTestId('repair-warnings').getByText('based on a capture').waitFor();
