@@ -1,5 +1,5 @@
 /** Keeps the diagram and the consequences of the last text that could be parsed, while the user types. */
-import { computed, proxyRefs } from 'vue';
+import { computed, proxyRefs, watch } from 'vue';
 import { reviewChange, type Machine, type Review, type ReviewFacts } from '../../agent/core/conf/index.ts';
 import { findFatalError } from '../../agent/core/conf/review.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -8,6 +8,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { steady } from '../ui/steady.ts';
 import { draftRing } from './canvas/draft-ring.ts';
 import { findLinkFaults } from './canvas/live-links.ts';
+import { withdrawOutdatedNotice } from './canvas/quorum-notice.ts';
 import type { CanvasDraft } from './canvas/use-diagram.ts';
 
 interface Draft {
@@ -30,6 +31,7 @@ export function useDraftAnalysis({ text, origin, facts, review, cluster, hostFac
   });
   const running = computed(() => facts().running);
   const drawnText = computed(() => drawn.value.text);
+  watch(drawnText, withdrawOutdatedNotice);
   const ring = computed(() => draftRing(running.value ?? drawnText.value, drawnText.value));
   const ofLastDrawn = computed(() => reviewChange(drawn.value.text, facts()));
   const ofDrawn = computed(() =>

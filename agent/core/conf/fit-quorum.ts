@@ -73,6 +73,8 @@ export function describeQuorumChanges(before: string, after: string): string[] {
     if (change.kind !== 'value') return [];
     const isOfDevice = change.section.startsWith('quorum.device');
     if (isOfDevice ? !keepsDevice : change.section !== 'quorum') return [];
+    // Only the user sets the host.
+    if (change.name === 'host') return [];
     const name = isOfDevice ? `the QDevice’s ${change.name}` : change.name;
     return change.after === null ? `Removed ${name}.` : `Set ${name} to ${change.after}.`;
   });

@@ -100,6 +100,19 @@ test('an edit on Topology starts a draft, which is undone exactly, and reviewed 
   assert.deepEqual(applied, []);
 });
 
+test('a refused apply is shown although the plan is longer than the window', async () => {
+  await page.setViewportSize({ width: 1440, height: 400 });
+  await at('draft-review').click();
+  await at('apply-go').click();
+  await at('operation-failed').waitFor();
+  const [error = assert.fail(), button = assert.fail()] = await measure('operation-failed', 'apply-go');
+  await view.screenshot('canvas/refused');
+  assert.ok(error.y + error.height <= button.y, 'the error is hidden below the buttons');
+  await press('Escape');
+  applied.length = 0;
+  await page.setViewportSize({ width: 1440, height: 900 });
+});
+
 test('the text opens beside the canvas, and Configuration has the same draft with its undo', async () => {
   await at('draft-text').click();
   await at('conf-editor').locator(':focus').waitFor({ state: 'attached' });
@@ -162,7 +175,7 @@ test('Topology shows an open file, whose five nodes keep their addresses and are
     .replace('10.0.0.5', 'a-host-with-a-long-name')
     .replace(
       'votequorum\n',
-      '$&  device {\n    model: net\n    net {\n      host: qnetd\n      algorithm: lms\n    }\n  }\n',
+      '$&  expected_votes: 9\n  device {\n    model: net\n    net {\n      host: qnetd\n      algorithm: lms\n    }\n  }\n',
     );
   await goTo('Configuration');
   await page.getByText('Design or review a corosync.conf').waitFor();
@@ -185,8 +198,11 @@ test('Topology shows an open file, whose five nodes keep their addresses and are
   await view.screenshot('canvas/several');
   await page.getByRole('menuitem', { name: 'Remove 2 nodes' }).click();
   for (const id of ['draft-node-n1', 'draft-node-n2']) await shows(id, 'removed');
+  const notice = page.locator('.ringmaster-toast', { hasText: 'Set expected_votes' });
+  await notice.waitFor();
   await press('Control+z');
   await page.getByRole('button', { name: 'Discard changes' }).and(page.locator(':disabled')).waitFor();
+  assert.equal(await notice.count(), 0);
   await press('Control+a', 'Enter');
   await page.getByRole('textbox', { name: 'Votes of each selected node' }).fill('2');
   for (const id of ['draft-node-n1', 'draft-node-n5']) await shows(id, '1 → 2 votes');

@@ -82,6 +82,7 @@ describe('adding, renaming and removing a node', () => {
       ],
       [pcsConf(4, { auto_tie_breaker: '1', last_man_standing: '1' }), addSuggested, 'Set wait_for_all to 1.'],
       [lms, addSuggested, 'Set expected_votes to 7. Set the QDevice’s votes to 3.'],
+      [lms, (text: string) => setValue(text, 'quorum.device.net', 'host', '192.0.2.9'), ''],
       [tied, removeFirst, 'Removed the QDevice’s tie_breaker.'],
     ] as const;
     for (const [text, edit, sentences] of cases)
