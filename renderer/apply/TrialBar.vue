@@ -80,7 +80,7 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
       Can you still reach everything you need?
     </template>
     <template v-if="decision.losses.length === 0" #otherwise>
-      {{ isSplit ? 'The' : 'Otherwise all' }} nodes roll back to
+      {{ isSplit ? 'The' : 'Otherwise all' }} nodes roll back to the settings of
       {{ nameFormerVersion(trial.fromVersion) }} automatically, even if this computer is offline.
     </template>
     <template #warnings>
