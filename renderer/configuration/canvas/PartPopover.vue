@@ -20,6 +20,8 @@ defineSlots<{ default(): unknown }>();
 // An edit can move the part. The popover stays, so that its buttons remain under the pointer.
 const { height, width: anchorWidth, x, y } = anchor.getBoundingClientRect();
 const rect = coversAnchor ? new DOMRect(x - 2, y - 11, 0, 0) : new DOMRect(x, y - 6, anchorWidth, height + 12);
+/** A card with guests is higher than its editor, and its border would show below. */
+const minHeight = coversAnchor ? `${height + 13}px` : undefined;
 const reference = { getBoundingClientRect: () => rect };
 
 function focusField(event: Event): void {
@@ -39,7 +41,7 @@ function focusField(event: Event): void {
     <PopoverPortal>
       <PopoverContent
         class="ringmaster-part-editor"
-        :style="{ width: `min(${width}px, 100vw - 16px)` }"
+        :style="{ width: `min(${width}px, 100vw - 16px)`, minHeight }"
         side="bottom"
         :align="coversAnchor ? 'start' : 'center'"
         :collision-padding="8"
