@@ -6,8 +6,6 @@ import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts'
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
 import { installConf, moveServers, renameServer } from '../../../demo/proxmox/changes.ts';
 import { ProxmoxDemo } from '../../../demo/proxmox/proxmox-demo.ts';
 import type { Check } from '../../api.ts';
@@ -123,11 +121,15 @@ const planNewName =
       id: 'rename',
       title: 'Rename the node, and move the configuration of its guests',
       where: from,
-      command: `editor ${TREE_CONF}\nhostnamectl set-hostname ${quote(to)}\nsystemctl restart pve-cluster`,
+      command: null,
       run: () => demoOf(fleet).simulate((cluster) => renameServer(cluster, from, to, after)),
     };
     return prepareProcedure({
       tool: null,
+      notes: [
+        `The guests of ${from} keep running.`,
+        'The demo renames the node in one step. On a real cluster, this plan lists the commands and each setting that gets the new name.',
+      ],
       health: guardHealth(survey, { after, accepted: ['ha-nodes'] }),
       steps: [step],
     });
