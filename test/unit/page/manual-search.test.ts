@@ -69,12 +69,49 @@ const SYMPTOMS: readonly (readonly [Product, string, string])[] = [
   ['pacemaker', 'which ports to open', 'network.md#ports'],
 ];
 
+/** Titles of public posts in the Proxmox forum, the ClusterLabs lists and GitHub issues. The expected pages are model-labelled. */
+const POST_TITLES: readonly (readonly [Product | null, string, string])[] = [
+  ['proxmox', 'Restore one cluster node', 'recovery.md#a-rebuilt-node'],
+  ['proxmox', 'nsscrypto : Incorrect packet size', 'troubleshooting.md#'],
+  ['proxmox', 'cluster node stuck in ui', 'guides/replace-node.md#'],
+  [null, 'Favor one node during stonith?', 'guides/split-brain.md#prevent-the-next-split-brain'],
+  [null, 'Network redundancy between qnetd and qdevice - possible?', 'guides/add-qdevice.md#before-you-begin'],
+  [null, 'Network split during corosync startup results in split brain', 'guides/split-brain.md#'],
+  [null, 'corosync with two-link knet fails after "ifdown eth1"', 'guides/failure-drill.md#'],
+  [null, 'set port number for each ring', 'network.md#ports'],
+];
+
+const findTopThree = (query: string, product: Product | null): string[] =>
+  searchManual(passages, query, product)
+    .slice(0, 3)
+    .map(({ anchor, page }) => `${page}#${anchor}`);
+
 test('a symptom leads to its section within the first three results', () => {
-  const missed = SYMPTOMS.flatMap(([product, query, wanted]) => {
-    const places = searchManual(passages, query, product).map(({ anchor, page }) => `${page}#${anchor}`);
-    return places.slice(0, 3).includes(wanted) ? [] : `${query}: ${places.slice(0, 3).join(', ')}`;
+  const missed = [...SYMPTOMS, ...POST_TITLES].flatMap(([product, query, wanted]) => {
+    const places = findTopThree(query, product);
+    return places.includes(wanted) ? [] : `${query}: ${places.join(', ')}`;
   });
   assert.deepEqual(missed, []);
+});
+
+test('a symptom does not lead to the reference of a command or to the long list of files', () => {
+  const places = POST_TITLES.flatMap(([product, query]) => findTopThree(query, product));
+  assert.deepEqual(
+    places.filter((place) => /^(commands\/|security\.md#files)/.test(place)),
+    [],
+  );
+  assert.match(findTopThree('resize disk', 'agent').join(), /qm-resize/);
+  assert.match(findTopThree('files on a node', null).join(), /security\.md#files/);
+});
+
+test('a short section beats a long one, and adjacent words beat scattered ones', () => {
+  const rank = (first: string, second: string, query: string): string[] => {
+    const markdown = `# Page\n\n## First\n\n${first}\n\n## Second\n\n${second}`;
+    return searchManual(listPassages(new Map([['a.md', htmlPage(markdown)]])), query).map(({ anchor }) => anchor);
+  };
+  assert.deepEqual(rank(`Quorum, quorum. ${'Filler. '.repeat(300)}`, 'Quorum.', 'quorum'), ['second', 'first']);
+  assert.deepEqual(rank('Brain, cable, split.', 'Cable, split brain.', 'split brain'), ['second', 'first']);
+  assert.deepEqual(rank('It stopped.', 'Two retries.', 'stop retry'), ['first', 'second']);
 });
 
 test('the type of the cluster decides between passages, and the commands belong to the agent', () => {
