@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { ArrowLeft, BookOpen, X } from '@lucide/vue';
-import { computed, ref, useTemplateRef, watch } from 'vue';
-import { helpOpen, manualAt, showAbout, showManual, showShortcuts } from '../routing/overlays.ts';
+import { computed, onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
+import { helpOpen, helpWantsFocus, manualAt, showAbout, showManual, showShortcuts } from '../routing/overlays.ts';
 import { route } from '../routing/route.ts';
 import { labelScreen } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -38,10 +38,38 @@ const results = computed(() =>
 const place = computed(() => manualAt.value && { ...manualAt.value, page: manualAt.value.page ?? CONTENTS });
 watch(manualAt, () => (query.value = ''));
 
+let opener: Element | null = null;
+const hasFocus = (): boolean => root.value?.contains(document.activeElement) === true;
+const focusSearch = (): void => root.value?.querySelector('input')?.focus();
+
+function returnFocus(): void {
+  if (opener instanceof HTMLElement || opener instanceof SVGElement) opener.focus({ preventScroll: true });
+  // The opener is gone, or nothing had the focus.
+  if (hasFocus()) document.querySelector('main')?.focus({ preventScroll: true });
+}
+
+onMounted(() => {
+  if (!helpWantsFocus.value) return;
+  helpWantsFocus.value = false;
+  // A menu or the palette that has just closed gives the focus back first.
+  setTimeout(() => {
+    opener = document.activeElement;
+    focusSearch();
+  });
+});
+onBeforeUnmount(() => hasFocus() && returnFocus());
+
+/** Escape clears the search, then leaves the manual, and then returns to the page. */
 function goBack(): void {
+  if (query.value === '' && manualAt.value === null) return returnFocus();
   if (query.value === '') manualAt.value = null;
   query.value = '';
-  root.value?.querySelector('input')?.focus();
+  focusSearch();
+}
+
+/** The app's shortcut F1 does not fire in a text field. */
+function closeByKey({ repeat }: KeyboardEvent): void {
+  if (!repeat) helpOpen.value = false;
 }
 </script>
 
@@ -53,6 +81,7 @@ function goBack(): void {
     aria-label="Help"
     data-testid="help"
     @keydown.esc.prevent="goBack()"
+    @keydown.f1.prevent="closeByKey"
   >
     <header class="row-1">
       <IconButton

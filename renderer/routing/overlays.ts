@@ -30,4 +30,10 @@ export function explainFinding(fault: string): void {
   manualAt.value = { page: 'findings.md', anchor: fault };
 }
 
-export const toggleHelp = (): void => void (helpOpen.value = !helpOpen.value);
+/** Set until the help has put the cursor into its search field. A help that is still open from the last start leaves the focus alone. */
+export const helpWantsFocus = ref(false);
+
+export function toggleHelp(): void {
+  helpOpen.value = !helpOpen.value;
+  helpWantsFocus.value = helpOpen.value;
+}
