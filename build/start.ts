@@ -179,7 +179,9 @@ function startLab(
   const isNew = !existsSync(join(directory, 'lab.json'));
   const rootless = asked.rootless ?? false;
   const plan = { directory, nodes: 3, free: 1, engine: BUNDLED, rootless, guests, bundleDirectory } as const;
-  const up = page.then(() => during('starting the lab', () => bringUp(plan, say))).then(() => say('The lab is ready.'));
+  const up = page
+    .then(() => during('starting the lab', () => bringUp({ ...plan, secondNetwork: true }, say)))
+    .then(() => say('The lab is ready.'));
   // No timeout: an app that opened before the lab's plan exists would stay without the lab.
   const planned = (): Promise<unknown> => until(async () => (await openLab(directory)) !== null, Infinity, 50);
   return { up, visible: isNew ? Promise.race([page.then(planned), up]) : up };

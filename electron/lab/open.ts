@@ -42,6 +42,8 @@ interface BringUpOptions extends LabOptions {
   readonly bare?: boolean | undefined;
   /** Start three tiny guests, and add a shared storage and a fence device. That needs namespaces. */
   readonly guests?: boolean | undefined;
+  /** Connect the nodes to a second network, which the cluster does not use. It applies only to a new lab with namespaces. */
+  readonly secondNetwork?: boolean | undefined;
 }
 
 const backendOf = (state: LabState): LabBackend => (state.kind === 'namespaces' ? namespaceLab : processLab);
@@ -215,6 +217,7 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
 
 async function ensureState(paths: LabPaths, options: BringUpOptions, kind: LabState['kind']): Promise<LabState> {
   const had = readState(paths);
+  const hasSecondNetwork = had === null ? kind === 'namespaces' && options.secondNetwork : had.hasSecondNetwork;
   const write = async (network: string, port: number): Promise<LabState> => {
     const state: LabState = {
       version: 1,
@@ -222,6 +225,7 @@ async function ensureState(paths: LabPaths, options: BringUpOptions, kind: LabSt
       kind,
       engine: options.engine,
       network,
+      ...(hasSecondNetwork && { hasSecondNetwork }),
       port,
       daemon: [process.execPath, join(import.meta.dirname, 'process', DAEMON)],
       nodes: plannedNodes(had?.nodes ?? [], network, options),

@@ -29,6 +29,8 @@ const labState = z.object({
   engine: z.enum(ENGINES),
   /** The first three numbers of every node's address: `10.77.3`. */
   network: z.string().regex(/^[0-9]+\.[0-9]+\.[0-9]+$/),
+  /** Every node has a second interface with an address, on which the user can add a link. Older labs lack this field. */
+  hasSecondNetwork: z.boolean().optional(),
   /** Port of the SSH servers. */
   port: z.int().min(1).max(65535),
   /**

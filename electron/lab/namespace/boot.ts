@@ -30,7 +30,7 @@ export function runningInit(paths: LabPaths, name: string): ProcessIdentity | nu
 /** Boots the node unless it runs. Rejects with the path of its log when SSH does not answer in time. */
 export async function bootNode(paths: LabPaths, state: LabState, node: NodeState): Promise<void> {
   if (runningInit(paths, node.name) === null) {
-    await ensureNodeNetwork(state.id, node);
+    await ensureNodeNetwork(state, node);
     await rm(join(paths.node(node.name), PID_FILE), { force: true });
     const log = openSync(bootLog(paths, node.name), 'a');
     const child = spawn(

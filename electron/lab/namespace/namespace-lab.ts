@@ -15,9 +15,9 @@ export const namespaceLab: LabBackend = {
     await mkdir(paths.nodes, { recursive: true, mode: 0o700 });
     await ensureKey(paths.clientKey, 'ringmaster lab');
     await writeFile(paths.initScript, initScript(), { mode: 0o755 });
-    await ensureSwitch(state.id, state.network);
+    await ensureSwitch(state.id, state.network, state.hasSecondNetwork);
     for (const node of state.nodes) {
-      await ensureNodeNetwork(state.id, node);
+      await ensureNodeNetwork(state, node);
       await ensureNodeFiles(paths, node);
     }
     await writeHostsFiles(paths, state.nodes);

@@ -5,14 +5,22 @@
  *
  *   this machine          rml<id>-switch                 rml<id>-pve1
  *   rml<id> (.254) ------ uplink | bridge | pve1 ------- eth0 (.1)
+ *                                | bridge | pve1-1 ----- eth1 (.1)
+ *
+ * Only the lab of `npm start` has the second bridge. It has an interface of its own on each node, because the app warns
+ * about two links that share one.
  */
 import { existsSync } from 'node:fs';
 import { must, run } from '../run.ts';
 import { chooseSubnet } from '../free-network.ts';
-import type { NodeState } from '../state.ts';
+import type { LabState, NodeState } from '../state.ts';
 
 const BRIDGE = 'switch';
 const UPLINK = 'uplink';
+const SECOND_BRIDGE = 'switch-1';
+/** This machine is not connected to the second network, so all labs can use the same addresses on it. */
+const SECOND_NETWORK = '172.16.1';
+const secondPort = (node: string): string => `${node}-1`;
 
 /** ip-netns(8) keeps its names in this folder. */
 const NETNS = '/run/netns';
@@ -43,37 +51,46 @@ export async function freeSubnet(id: string): Promise<string> {
 }
 
 /** Creates what is missing of the switch and its uplink to this machine. */
-export async function ensureSwitch(id: string, network: string): Promise<void> {
+export async function ensureSwitch(id: string, network: string, hasSecondNetwork = false): Promise<void> {
   const space = switchNamespace(id);
   const uplink = uplinkName(id);
   if (!existsSync(namespacePath(space))) await must('ip', ['netns', 'add', space]);
-  if (!(await hasInterface(space, BRIDGE))) {
-    // Without loops ports can forward at once, and multicast is flooded because there is no querier.
-    await batch(space, [`link add name ${BRIDGE} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`]);
-  }
+  await ensureBridge(space, BRIDGE);
+  if (hasSecondNetwork) await ensureBridge(space, SECOND_BRIDGE);
   if (!(await hasInterface(space, UPLINK)) || !(await hasInterface(null, uplink))) {
     await run('ip', ['link', 'delete', uplink]);
     await run('ip', ['-n', space, 'link', 'delete', UPLINK]);
     await refuseUsed(network);
     await must('ip', ['link', 'add', 'name', uplink, 'type', 'veth', 'peer', 'name', UPLINK, 'netns', space]);
   }
-  await batch(space, ['link set lo up', `link set ${BRIDGE} up`, `link set ${UPLINK} master ${BRIDGE} up`]);
+  await batch(space, ['link set lo up', `link set ${UPLINK} master ${BRIDGE} up`]);
   await batch(null, [`address replace ${network}.254/24 dev ${uplink}`, `link set ${uplink} up`]);
 }
 
-/** Creates what is missing of a node's namespace and its port on the switch. */
-export async function ensureNodeNetwork(id: string, node: NodeState): Promise<void> {
+async function ensureBridge(space: string, name: string): Promise<void> {
+  // Without loops ports can forward at once, and multicast is flooded because there is no querier.
+  const add = `link add name ${name} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`;
+  await batch(space, [...((await hasInterface(space, name)) ? [] : [add]), `link set ${name} up`]);
+}
+
+/** Creates what is missing of a node's namespace and its ports on the switch. */
+export async function ensureNodeNetwork({ hasSecondNetwork, id }: LabState, node: NodeState): Promise<void> {
   const space = nodeNamespace(id, node.name);
   const ports = switchNamespace(id);
   if (!existsSync(namespacePath(space))) await must('ip', ['netns', 'add', space]);
-  if (!(await hasInterface(space, 'eth0')) || !(await hasInterface(ports, node.name))) {
-    await run('ip', ['-n', ports, 'link', 'delete', node.name]);
-    await run('ip', ['-n', space, 'link', 'delete', 'eth0']);
-    await batch(ports, [`link add name ${node.name} type veth peer name eth0 netns ${space}`]);
-  }
-  await batch(ports, [`link set ${node.name} master ${BRIDGE} up`]);
-  // Also repairs interfaces that were taken down on the node before it was killed.
-  await batch(space, ['link set lo up', `address replace ${node.address}/24 dev eth0`, 'link set eth0 up']);
+  const connect = async (device: string, address: string, bridge: string, port: string): Promise<void> => {
+    if (!(await hasInterface(space, device)) || !(await hasInterface(ports, port))) {
+      await run('ip', ['-n', ports, 'link', 'delete', port]);
+      await run('ip', ['-n', space, 'link', 'delete', device]);
+      await batch(ports, [`link add name ${port} type veth peer name ${device} netns ${space}`]);
+    }
+    await batch(ports, [`link set ${port} master ${bridge} up`]);
+    // Also repairs interfaces that were taken down on the node before it was killed.
+    await batch(space, ['link set lo up', `address replace ${address}/24 dev ${device}`, `link set ${device} up`]);
+  };
+  await connect('eth0', node.address, BRIDGE, node.name);
+  if (hasSecondNetwork)
+    await connect('eth1', `${SECOND_NETWORK}.${node.address.split('.')[3]}`, SECOND_BRIDGE, secondPort(node.name));
 }
 
 /** The lab's network namespaces that exist, switch included. */
@@ -144,7 +161,9 @@ function partitionRules(nodes: readonly NodeState[]): string {
   return `${table}\ndelete ${table}\n${rules.length === 0 ? '' : `${table} ${chain}\n`}`;
 }
 
-const set = (nodes: readonly NodeState[]): string => `{ ${nodes.map(({ name }) => `"${name}"`).join(', ')} }`;
+/** The ports of these nodes on both bridges. nft accepts the name of a port that does not exist. */
+const set = (nodes: readonly NodeState[]): string =>
+  `{ ${nodes.map(({ name }) => `"${name}", "${secondPort(name)}"`).join(', ')} }`;
 
 export async function applyPartition(id: string, nodes: readonly NodeState[]): Promise<void> {
   await must('ip', ['netns', 'exec', switchNamespace(id), 'nft', '-f', '-'], { input: partitionRules(nodes) });

@@ -7,7 +7,7 @@ import { reportFault } from '../../../agent/core/health/faults/fault.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { whyNoCorosyncLab } from '../../node/lab-nodes.ts';
 import { accessibilityProblems } from '../accessibility.ts';
-import { openPage, runOnNode, startApp, type OpenPage, type RunningApp } from '../app.ts';
+import { lab, openPage, runOnNode, startApp, type OpenPage, type RunningApp } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -322,4 +322,34 @@ describe('on real nodes whose firewall drops the new port', { skip: whyNoCorosyn
       assert.doesNotMatch(run('pve2', 'cat /etc/corosync/corosync.conf'), /6000/);
     });
   }
+
+  test('a second link is added, preferred and removed, and the Lab menu cuts a node off on both links', async () => {
+    const { page } = view;
+    const readConf = (): string => run('pve1', 'cat /etc/corosync/corosync.conf');
+    const chooseForLink = async (name: RegExp): Promise<void> => {
+      await page.getByTestId('ring').getByText('172.16.1.0/24').click({ button: 'right' });
+      await page.getByRole('menuitem', { name }).click();
+    };
+    const applyAndKeep = async (): Promise<void> => {
+      for (const button of ['draft-review', 'apply-go', 'trial-keep']) await page.getByTestId(button).click();
+      await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+    };
+    await page.getByTestId('draft-add-link').click();
+    await page.getByTestId('add-link-now').click({ timeout: 10_000 });
+    await chooseForLink(/^Prefer this link/);
+    await applyAndKeep();
+    assert.match(readConf(), /ring1_addr: 172\.16\.1\.3[^]*knet_link_priority/);
+
+    await page.getByTestId('lab-menu').click();
+    await page.getByTestId('lab-cut-pve3').click();
+    await page.locator('[data-testid="node-pve3"][data-state="absent"]').waitFor();
+    await page.keyboard.press('Escape');
+    lab(app.directory, 'heal');
+    await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
+
+    await chooseForLink(/^Remove link 1/);
+    await applyAndKeep();
+    assert.doesNotMatch(readConf(), /ring1_addr/);
+    await page.getByTestId('draft-add-link').waitFor();
+  });
 });
