@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, onMounted, reactive, ref, shallowRef, watch } from 'vue';
+import { listNames } from '../../agent/core/health/presenter/names.ts';
 import type { AddressChangeRequest, AddressProcedure, NodeInterfaces } from '../../electron/host/api.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
 import WakeOffer from '../apply/WakeOffer.vue';
@@ -53,6 +54,9 @@ const rows = computed(() => {
   const all = networks.value.find(({ subnet }) => subnet === chosenSubnet.value)?.rows ?? [];
   return all.filter(({ nodeId }) => onlyNode === null || nodeId === onlyNode);
 });
+
+/** A link needs an interface on every node, so the form is of no use while one node has none. */
+const withoutNic = computed(() => rows.value.flatMap(({ name, nics }) => (isNewLink && nics.length === 0 ? name : [])));
 
 const newSubnet = ref('');
 const values = reactive({ addresses: new Map<number, string>(), nics: new Map<number, string>(), gateway: '' });
@@ -118,7 +122,7 @@ const { action, description, title } = {
 <template>
   <Dialog
     :title="title"
-    :description="isRefused || hasConditions ? '' : description"
+    :description="isRefused || hasConditions || withoutNic.length > 0 ? '' : description"
     :width="640"
     data-testid="change-address-dialog"
     @close="emit('close')"
@@ -131,6 +135,12 @@ const { action, description, title } = {
       </Banner>
     </div>
     <Loading v-else-if="nodes === null" text="Reading the network interfaces" />
+    <Banner v-else-if="withoutNic.length > 0" tone="warn" data-testid="no-free-interface">
+      {{ listNames(withoutNic) }} {{ withoutNic.length === 1 ? 'has' : 'have' }} no free interface. A free interface has
+      no IPv4 address, and is in no bridge or bond. Add a NIC or a VLAN interface, and check again. If the nodes already
+      have addresses on a second network, cancel and choose those under <em>Add link</em>.
+      <template #action><Button size="s" :busy="reading.busy.value" @click="read()">Check again</Button></template>
+    </Banner>
     <div v-else class="stack">
       <template v-if="planned !== null">
         <DependentAnswers v-if="!isRefused" :answers="planned.plan.uses" />
@@ -166,7 +176,6 @@ const { action, description, title } = {
                 <td class="code">{{ current.device }}</td>
                 <td class="code">{{ current.address }}/{{ current.prefix }}</td>
               </template>
-              <td v-else-if="nics.length === 0" class="muted">no free interface</td>
               <td v-else>
                 <SelectInput
                   :model-value="values.nics.get(nodeId) ?? nics[0] ?? ''"
@@ -215,6 +224,7 @@ const { action, description, title } = {
       <template v-else>
         <Button @click="emit('close')">Cancel</Button>
         <Button
+          v-if="withoutNic.length === 0"
           variant="primary"
           :disabled="request === null"
           :busy="working.busy.value"

@@ -14,6 +14,7 @@ const FACTS = [
 ];
 let cluster = inventCluster(FACTS);
 let snapshot = snapshotOfType('proxmox');
+let withoutNic: readonly string[] = [];
 const started: AddressChangeRequest[] = [];
 
 const calls: Partial<BackendApi> = {
@@ -21,7 +22,7 @@ const calls: Partial<BackendApi> = {
     cluster.nodes.map(({ name, network, nodeId }) => ({
       nodeId,
       name,
-      freeNics: ['eno3'],
+      freeNics: withoutNic.includes(name) ? [] : ['eno3'],
       addresses: network.addresses.map((own) =>
         contains(own, '10.0.0.254')
           ? { ...own, link: 0, gateway: '10.0.0.254' }
@@ -113,11 +114,18 @@ test('a new subnet fills in all addresses and the gateway, and a floating addres
   });
 });
 
-test('Add link gives free interfaces their addresses', async () => {
+test('Add link names the nodes without a free interface, and then gives free interfaces their addresses', async () => {
   const { page } = view;
+  withoutNic = ['pve2', 'pve3'];
   await page.evaluate("location.hash = '#/configuration'");
   await page.getByRole('button', { name: 'Add link' }).first().click();
   await page.getByTestId('assign-nics').click();
+  const dialog = page.getByTestId('change-address-dialog');
+  await dialog.getByText(/pve2 and pve3 have no free interface\..*Add a NIC/).waitFor();
+  assert.equal(await dialog.getByRole('textbox').or(page.getByTestId('review-address-change')).count(), 0);
+  await view.screenshot('new-link-no-interface');
+  withoutNic = [];
+  await dialog.getByRole('button', { name: 'Check again' }).click();
   await page.getByTestId('new-subnet').fill('10.5.0.0/24');
   const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, device: 'eno3', to: `10.5.0.${nodeId}/24` }));
   assert.deepEqual(await reviewAndStart('new-link'), { kind: 'add-link', nodes });
