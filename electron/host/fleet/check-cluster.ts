@@ -90,6 +90,9 @@ async function examine(
         );
   const observation = reading?.observation ?? host.hostReport?.observation;
   if (observation === undefined) return err('it is not responding');
+  // A host with our agent is polled so rarely that a new member would stay unverified for half a minute after this check.
+  if (reading !== null && hasAgent(observation) && host.watcher !== null)
+    await withinOr(Promise.allSettled([host.watcher.renewLogins()]), INSPECT_MS, []);
   const subject = {
     node,
     members,

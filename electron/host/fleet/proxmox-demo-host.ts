@@ -56,6 +56,7 @@ export class ProxmoxDemoHost extends RemoteHost {
       exec: (script) => this.#demo.run(this.#name, script),
       inspectAll: () => this.observe(),
       inspectRest: () => this.observe(),
+      renewLogins: () => Promise.resolve(),
       testFenceDevices: () => Promise.resolve(),
     };
   }

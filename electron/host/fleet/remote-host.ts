@@ -14,7 +14,7 @@ import type { HostReading } from '../read-host/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../read-host/capture-file.ts';
-import { HostWatcher, inspectOnce } from '../read-host/host-watcher.ts';
+import { HostWatcher, inspectOnce, type WatcherCalls } from '../read-host/host-watcher.ts';
 import { HostSources } from './host-sources.ts';
 import { AgentPulse, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
@@ -127,7 +127,7 @@ export class RemoteHost {
   }
 
   /** Runs scripts that change nothing in the session that watches the host. Null without that session. */
-  get watcher(): Pick<HostWatcher, 'ask' | 'exec' | 'inspectAll' | 'inspectRest' | 'testFenceDevices'> | null {
+  get watcher(): WatcherCalls | null {
     return this.observation === null ? null : this.#watcher;
   }
 

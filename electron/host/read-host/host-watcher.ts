@@ -2,7 +2,11 @@
 import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
-import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/read-host/observation/outcomes.ts';
+import {
+  mayTestLogins,
+  hasOutdatedLogins,
+  hasRefusedLogin,
+} from '../../../agent/core/read-host/observation/outcomes.ts';
 import { FENCE_LOGINS } from '../../../agent/core/read-host/observation/fence-logins.ts';
 import { pickQuestions, QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
 import {
@@ -38,10 +42,17 @@ interface Contact {
   isThorough: boolean;
   isComplete: boolean;
   asksRest: boolean;
+  asksLogins: boolean;
   retriesLogins: boolean;
   readonly changes: Set<Change>;
   readonly result: Promise<HostReading>;
 }
+
+/** What others may ask of a host's watcher. Only the host itself polls and closes it. */
+export type WatcherCalls = Pick<
+  HostWatcher,
+  'ask' | 'exec' | 'inspectAll' | 'inspectRest' | 'renewLogins' | 'testFenceDevices'
+>;
 
 export class HostWatcher {
   readonly #ssh: Pick<SshConnection, 'open' | 'silence'>;
@@ -103,6 +114,14 @@ export class HostWatcher {
     return reading;
   }
 
+  /** Tests the logins now if the members have changed since the last test. A refused login is left to the schedule. */
+  async renewLogins(): Promise<void> {
+    if (this.#last === null || !hasOutdatedLogins(this.#last.observation) || this.#refusedAtMs.length > 0) return;
+    const reading = this.#schedule(false);
+    if (this.#next !== null) this.#next.asksLogins = true;
+    await reading;
+  }
+
   async ask(questions: readonly Question[]): Promise<Answers> {
     return (await this.#open()).ask(questions);
   }
@@ -131,6 +150,7 @@ export class HostWatcher {
       isThorough,
       isComplete: false,
       asksRest: false,
+      asksLogins: false,
       retriesLogins: false,
       changes: new Set(),
       result: this.#running.then(() => {
@@ -147,6 +167,7 @@ export class HostWatcher {
 
   /** Nothing is stored before all answers are in, so a sign is never used up without its questions. */
   async #contact({
+    asksLogins,
     asksRest,
     changes: announced,
     isComplete,
@@ -177,10 +198,11 @@ export class HostWatcher {
         ? this.#refusedAtMs.length === 0
         : mayTestLogins(this.#refusedAtMs, contact.nowMs, retriesLogins);
     const usual: readonly Question[] = isComplete ? QUESTIONS : listDueQuestions(contact, changes, isThorough);
-    const isWanted = (question: Question): boolean => usual.includes(question) || !answers.all.has(question.name);
-    const due = (asksRest ? QUESTIONS.filter(isWanted) : usual).filter(
-      ({ name }) => name !== 'peer-logins' || testsLogins,
-    );
+    const isWanted = (question: Question): boolean =>
+      usual.includes(question) ||
+      (asksRest && !answers.all.has(question.name)) ||
+      (asksLogins && question.name === 'peer-logins');
+    const due = QUESTIONS.filter(isWanted).filter(({ name }) => name !== 'peer-logins' || testsLogins);
     const blocked = due.filter((question) => isBlocked(question, signs, answers.all));
     answers.markLate(blocked);
     // A daemon that hangs may leave a minute until a reset, and several of the other questions wait for it too.

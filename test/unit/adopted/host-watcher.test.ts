@@ -356,6 +356,60 @@ test('a refused login is tried at most four times in ten minutes, and a check of
   assert.equal(countLogins(), 5);
 });
 
+/** /etc/pve/.members on db1, with this many nodes online. */
+const listMembers = (count: number): string =>
+  JSON.stringify({
+    nodename: 'db1',
+    version: count,
+    nodelist: Object.fromEntries(
+      [1, 2, 3].slice(0, count).map((id) => [`db${id}`, { id, online: 1, ip: `10.0.0.${id}` }]),
+    ),
+  });
+
+/** db1 has our agent, and its logins were tested while it was the only member. Then db2 and db3 have joined. */
+async function watchJoin(t: TestContext, logins: string) {
+  const answers = { ...member(), installation: 'program', 'tree-mount': 'ringmaster', 'tree-members': listMembers(1) };
+  const { host, watcher } = watchedHost(answers, () => true);
+  t.after(() => watcher.close());
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  await watcher.poll();
+  t.mock.timers.tick(2000);
+  Object.assign(host.answers, { 'tree-members': listMembers(3), 'peer-logins': logins });
+  host.asked.length = 0;
+  await watcher.inspect();
+  return { host, watcher, countLogins: (): number => host.asked.filter((name) => name === 'peer-logins').length };
+}
+
+test('a health check tests the logins to new members at once, and only once', async (t) => {
+  const { countLogins, host, watcher } = await watchJoin(t, 'db2 10.0.0.2 0\ndb3 10.0.0.3 0');
+  assert.equal(countLogins(), 0);
+  for (const _ of [1, 2]) await watcher.renewLogins();
+  assert.equal(valueOf(host.shown.at(-1)?.[0].observation.peerLogins)?.length, 2);
+  t.mock.timers.tick(60_000);
+  await watcher.poll();
+  assert.equal(countLogins(), 1);
+});
+
+test('a health check does not repeat a refused login after the members have changed', async (t) => {
+  const { countLogins, host, watcher } = await watchJoin(t, 'db2 10.0.0.2 255 Permission denied (publickey).');
+  await watcher.renewLogins();
+  t.mock.timers.tick(2000);
+  host.answers['tree-members'] = listMembers(2);
+  await watcher.inspect();
+  await watcher.renewLogins();
+  assert.equal(countLogins(), 1);
+});
+
+test('a login that was too slow has no result, and is tested again within a minute', async (t) => {
+  const slow = 'db2 10.0.0.2 0\ndb3 10.0.0.3 255 Connection timed out during banner exchange';
+  const { countLogins, watcher } = await watchJoin(t, slow);
+  await watcher.renewLogins();
+  assert.equal(valueOf((await watcher.poll()).observation.peerLogins)?.length, 1);
+  t.mock.timers.tick(50_000);
+  await watcher.poll();
+  assert.equal(countLogins(), 2);
+});
+
 test('"Check again" asks pcsd, which the first contact leaves out', async (t) => {
   const { host, watcher } = watchedHost(member());
   t.after(() => watcher.close());

@@ -32,6 +32,7 @@ import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */
 const CONFIRM_S = 15;
+const RETRY_S = 45;
 const SLOW_S = 200;
 
 const countHaGuests = ({ proxmoxHa }: Observation): number => Object.keys(valueOf(proxmoxHa)?.requested ?? {}).length;
@@ -73,13 +74,21 @@ export const hasRefusedLogin = ({ peerLogins }: Observation): boolean =>
 export const mayTestLogins = (refusedAtMs: readonly number[], nowMs: number, isRequested: boolean): boolean =>
   refusedAtMs.filter((atMs) => nowMs - atMs < BAN.windowMs).length < BAN.refusals - (isRequested ? 1 : 2);
 
-function loginInterval({ atMs, peerLogins, pmxcfsView }: Observation): number {
+/** The members have changed since the last test of the logins, so it may not cover all of them. */
+export const hasOutdatedLogins = ({ peerLogins, pmxcfsView }: Observation): boolean =>
+  pmxcfsView?.state === 'known' && peerLogins !== undefined && pmxcfsView.sinceMs > peerLogins.atMs;
+
+function loginInterval(last: Observation): number {
+  const { atMs, peerLogins, pmxcfsView } = last;
   if (pmxcfsView?.state !== 'known' || peerLogins === undefined) return SLOW_S;
-  if (pmxcfsView.sinceMs > peerLogins.atMs) return hasSettled(pmxcfsView, CONFIRM_S, atMs) ? CONFIRM_S : SLOW_S;
+  if (hasOutdatedLogins(last)) return hasSettled(pmxcfsView, CONFIRM_S, atMs) ? CONFIRM_S : SLOW_S;
   const errors = (valueOf(peerLogins) ?? []).flatMap(({ error }) => error ?? []);
-  if (peerLogins.state !== 'known' || errors.length === 0) return SLOW_S;
+  if (peerLogins.state !== 'known') return SLOW_S;
+  // Each node tests two others. A login that was too slow has no result, and leaves its target unverified.
+  const peers = pmxcfsView.value.nodes.filter(({ address, isOnline }) => isOnline && address !== null).length - 1;
+  if (errors.length === 0) return peerLogins.value.length < Math.min(2, peers) ? RETRY_S : SLOW_S;
   if (peerLogins.atMs === peerLogins.sinceMs) return CONFIRM_S;
-  return errors.some(isRefusal) ? SLOW_S : 45;
+  return errors.some(isRefusal) ? SLOW_S : RETRY_S;
 }
 
 function logInterval(last: Observation): number {
