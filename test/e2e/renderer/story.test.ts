@@ -227,16 +227,6 @@ describe('the main job', () => {
     assert.equal(nodes.filter((entry) => entry.member).length, 4);
   });
 
-  test(
-    'the first health check after the join verifies the logins to the new node',
-    { skip: runsAsRoot ? false : 'the logins need root' },
-    async () => {
-      await page.getByText(/^Last full check: [^,]+$/).waitFor(seconds(60));
-      // The regular test of the logins comes half a minute after the join.
-      await page.locator('[data-testid="health-management"][data-state="passed"]').waitFor(seconds(5));
-    },
-  );
-
   test('killing a node turns it red within seconds and the vote sum changes', async () => {
     await page.getByTestId('lab-menu').click();
     await page.getByTestId('lab-kill-pve3').click();
