@@ -124,8 +124,34 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
 test('the question whether to remove a node is not answered with "Yes"', async () => {
   guests.shown = { guests: [], missing: [] };
   show({});
-  await shown('node-pve3').click({ button: 'right' });
-  await shown('menu-remove-node').click();
+  const openDialog = async (): Promise<void> => {
+    await shown('node-pve3').click({ button: 'right' });
+    await shown('menu-remove-node').click();
+  };
+  const [now, later] = [
+    { present: 3, expected: 3, quorum: 2 },
+    { present: 2, expected: 2, quorum: 2 },
+  ];
+  const plan = {
+    nodeId: 3,
+    name: 'pve3',
+    isLocal: false,
+    before: now,
+    after: later,
+    guests: [],
+    sentences: [],
+    warnings: [],
+  };
+  served.api.planRemoval = () => Promise.resolve({ ...plan, state: 'member' });
+  await openDialog();
   await shown('remove-dialog').getByText('The checks found no problems').waitFor();
   assert.doesNotMatch(await shown('remove-dialog').innerText(), /\bYes\b/);
+  await page.keyboard.press('Escape');
+
+  // Above a refusal, that sentence would contradict it.
+  served.api.planRemoval = () => Promise.reject(new Error('A change is in progress.'));
+  await openDialog();
+  await shown('remove-dialog').getByText('A change is in progress.').waitFor();
+  await shown('remove-dialog').getByText('Checking the nodes').waitFor({ state: 'detached' });
+  assert.equal(await shown('remove-dialog').getByTestId('may-stop').count(), 0);
 });
