@@ -174,7 +174,7 @@ export interface HostGuestsRequest {
 }
 
 /** The screen of a guest that was opened. */
-export interface GuestScreen {
+interface GuestScreen {
   readonly id: string;
   /** The password for the VNC server; null when it asks for none. */
   readonly password: string | null;

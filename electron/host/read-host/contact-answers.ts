@@ -2,7 +2,8 @@
 import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import type { TimedAnswers } from '../../../agent/core/read-host/observation/read-observation.ts';
 import { PMXCFS_SIGNS, readsPmxcfs } from '../../../agent/core/read-host/observation/signs.ts';
-import type { Answers, Question } from '../../../agent/core/tool-output/sections.ts';
+import type { Question } from '../../../agent/core/tool-output/sections.ts';
+import type { ShellSession } from './shell-session.ts';
 
 const CONF_READ = pickQuestions('tree-conf');
 export const HANG_PROBE = pickQuestions('tree-hangs');
@@ -11,17 +12,18 @@ export class ContactAnswers {
   /** The answers of earlier contacts, each replaced as soon as its question is asked again. */
   readonly all;
   readonly #earlier: TimedAnswers;
-  readonly #send: (questions: readonly Question[]) => Promise<Answers>;
+  readonly #openSession: () => Promise<ShellSession>;
 
-  constructor(earlier: TimedAnswers, send: (questions: readonly Question[]) => Promise<Answers>) {
+  constructor(earlier: TimedAnswers, openSession: () => Promise<ShellSession>) {
     this.all = new Map(earlier);
     this.#earlier = earlier;
-    this.#send = send;
+    this.#openSession = openSession;
   }
 
   async ask(questions: readonly Question[], atMs = Date.now()): Promise<void> {
     if (questions.length === 0) return;
-    for (const [name, answer] of await this.#send(questions)) this.all.set(name, { ...answer, atMs });
+    const session = await this.#openSession();
+    for (const [name, answer] of await session.ask(questions)) this.all.set(name, { ...answer, atMs });
   }
 
   /** On a busy node a question may time out once. One that also timed out in the last contact would only delay this one. */
@@ -52,7 +54,8 @@ export async function askDueQuestions(
   onHungWrite: () => void,
 ): Promise<void> {
   const reads = questions.filter(readsPmxcfs);
-  const [firstRead, otherReads] = [reads.slice(0, 1), reads.slice(1)];
+  const firstRead = reads.slice(0, 1);
+  const otherReads = reads.slice(1);
   const askedAtMs = Date.now();
   const reportHungWrite = (): void => {
     const probes = HANG_PROBE.map(({ name }) => answers.all.get(name));

@@ -175,7 +175,7 @@ export class HostWatcher {
     retriesLogins,
   }: Contact): Promise<HostReading> {
     const last = this.#last;
-    const answers = new ContactAnswers(this.#answers, (questions) => this.ask(questions));
+    const answers = new ContactAnswers(this.#answers, () => this.#open());
     if (this.#fenceTester.answer !== null) answers.all.set(FENCE_LOGINS, this.#fenceTester.answer);
     const read = (): HostReading =>
       toReading(
