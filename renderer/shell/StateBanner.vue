@@ -2,8 +2,7 @@
 import { CircleAlert, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { isAbsence } from '../../agent/core/health/causes.ts';
-import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
+import { describeAlarm, showsInAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
@@ -129,9 +128,8 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
 /** The repair may begin with another fault than the worst one. If the alarm did not name that fault, its button would seem unrelated. */
 function describeRepaired(cluster: ClusterView): string[] {
   const repaired = health.problems.find(({ finding }) => isRepairedByOffer(cluster, finding));
-  if (repaired === undefined || repaired === health.problems[0] || repaired.findings.some(isAbsence)) return [];
-  const isTold = [repaired.brief, repaired.cause].some((sentence) => cluster.health.alarm.includes(sentence));
-  return isTold ? [] : [repaired.brief];
+  if (repaired === undefined || repaired === health.problems[0]) return [];
+  return repaired.findings.some(showsInAlarm) ? [] : [repaired.brief];
 }
 
 /** The button fixes the fault if the app can do that. Otherwise it leads to the cause. */

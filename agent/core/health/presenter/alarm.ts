@@ -124,6 +124,12 @@ function describeStores({ nodes, writeFault }: ReportedFacts): string[] {
   );
 }
 
+/** Tells whether the alarm reports this finding or its effect even if another fault is worse. */
+export const showsInAlarm = (found: Finding): boolean =>
+  isAbsence(found) ||
+  found.id === 'forced-quorum' ||
+  ['data', 'reset', 'service'].some((harm) => harm === found.impact);
+
 export function composeAlarm(situation: Situation): Alarm {
   const { causes, facts, membership, outages, reset } = situation;
   const leading = findLeadingCause(causes);
