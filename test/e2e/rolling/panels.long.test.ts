@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core';
 import { until } from '../../../agent/os/wait.ts';
 import type { RollingRequest } from '../../../agent/core/rolling/plan.ts';
 import type { Resumption, Run } from '../../../agent/core/rolling/run.ts';
-import type { BackendApi, ClusterView } from '../../../electron/host/api.ts';
+import type { BackendApi, ClusterView, RemovalPlan } from '../../../electron/host/api.ts';
 import { planOf, SimulatedRun } from '../../sim/rolling/runs.ts';
 import { World } from '../../sim/rolling/world.ts';
 import { accessibilityProblems } from '../accessibility.ts';
@@ -22,6 +22,18 @@ const ha = inventedHaCalls();
 const begun: RollingRequest[] = [];
 const resumed: Resumption[] = [];
 const repaired: string[] = [];
+const REMOVAL: RemovalPlan = {
+  nodeId: 3,
+  name: 'pve3',
+  state: 'member',
+  isLocal: false,
+  before: { present: 3, expected: 3, quorum: 2 },
+  after: { present: 2, expected: 2, quorum: 2 },
+  guests: [],
+  sentences: [],
+  warnings: [],
+};
+let removalRefusal: string | null = null;
 let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
 let page: Page;
@@ -51,6 +63,7 @@ before(async () => {
   for (const node of world.nodes) node.removals = ['old-tool'];
   guests.shown = { guests: [inventedGuest(100, { name: 'web' })], missing: [] };
   Object.assign(served.api, guests.calls, ha.calls, {
+    planRemoval: () => (removalRefusal === null ? Promise.resolve(REMOVAL) : Promise.reject(new Error(removalRefusal))),
     planRolling: (_id, request) => planOf(world, request),
     beginRolling: (_id, request) => (begun.push(request), planOf(world, request)),
     resumeRolling: async (_id, asked) => void resumed.push(asked),
@@ -128,28 +141,13 @@ test('the question whether to remove a node is not answered with "Yes"', async (
     await shown('node-pve3').click({ button: 'right' });
     await shown('menu-remove-node').click();
   };
-  const [now, later] = [
-    { present: 3, expected: 3, quorum: 2 },
-    { present: 2, expected: 2, quorum: 2 },
-  ];
-  const plan = {
-    nodeId: 3,
-    name: 'pve3',
-    isLocal: false,
-    before: now,
-    after: later,
-    guests: [],
-    sentences: [],
-    warnings: [],
-  };
-  served.api.planRemoval = () => Promise.resolve({ ...plan, state: 'member' });
   await openDialog();
   await shown('remove-dialog').getByText('The checks found no problems').waitFor();
   assert.doesNotMatch(await shown('remove-dialog').innerText(), /\bYes\b/);
   await page.keyboard.press('Escape');
 
   // Above a refusal, that sentence would contradict it.
-  served.api.planRemoval = () => Promise.reject(new Error('A change is in progress.'));
+  removalRefusal = 'A change is in progress.';
   await openDialog();
   await shown('remove-dialog').getByText('A change is in progress.').waitFor();
   await shown('remove-dialog').getByText('Checking the nodes').waitFor({ state: 'detached' });
