@@ -3,11 +3,13 @@ import { computed } from 'vue';
 import { unifiedDiff } from '../../agent/core/conf/change-report/unified-diff.ts';
 import { visibleText } from '../../agent/core/visible-text.ts';
 
-/** The lines that an apply changes, as `diff -u` prints them. */
+/** The lines that an apply changes, as `diff -U1` prints them. */
 const { before, after } = defineProps<{ before: string; after: string }>();
 
 const CLASSES: Readonly<Record<string, string>> = { '+': 'added', '-': 'removed', '@': 'faint' };
-const lines = computed(() => unifiedDiff(before, after, visibleText));
+/** With more lines of context, the change of config_version would fill the box and hide the user's edit. */
+const CONTEXT = 1;
+const lines = computed(() => unifiedDiff(before, after, visibleText, CONTEXT));
 </script>
 
 <template>

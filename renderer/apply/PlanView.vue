@@ -20,9 +20,9 @@ const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 const raiseTimers = defineModel<boolean>('raiseTimers', { required: true });
 defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
 const isHaAsAdvised = computed(() => plan.ha?.canDisarm === true && disarmHa.value === plan.ha.needsDisarm);
-/** The method, the timeline and the sections on the dependents and on the timers say these things already. */
+/** The method and the sections on the dependents and on the timers say these things already. */
 const warnings = computed(() => {
-  const shown = [...(plan.timers ? ['dependent-timers'] : []), ...(changedTimeline.value ? ['worse-outage'] : [])];
+  const shown = plan.timers ? ['dependent-timers'] : [];
   const known = [
     ...repeatsIn(plan).flatMap(({ rules, warning }) => (rules.every((rule) => shown.includes(rule)) ? warning : [])),
     ...(plan.dependents ?? []).map(({ detail }) => detail),
