@@ -196,6 +196,7 @@ export class HostApp {
       settingsDirectory: options.settingsDirectory,
       // The demo leaves nothing on the disk.
       keepsTaskLog: (clusterId) => isOfDemo(clusterId) || this.#fleet.cluster(clusterId).capabilities.keepTaskLog,
+      demoLog: (clusterId) => this.#fleet.demos.findProxmox(clusterId),
       applies: (cluster) => (cluster === null ? this.#adopted.all() : this.#adopted.of(cluster)),
       author,
       warn,

@@ -13,7 +13,7 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
   {
     step: 'change',
     title: 'Change a setting',
-    how: 'Change token from 3000 to 5000, apply, and keep the change.',
+    how: 'Near the end of the file, set token to 5000. Apply and keep it.',
     screen: 'configuration',
   },
   {
@@ -22,7 +22,7 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
     how: 'Give the interfaces mcastport: 6000 and 6001, which are blocked.',
     screen: 'configuration',
   },
-  { step: 'grow', title: 'Add a node', how: 'Under Topology, drag pve4 onto the diagram.', screen: 'topology' },
+  { step: 'grow', title: 'Add a node', how: 'Discard any draft, and drag pve4 onto the diagram.', screen: 'topology' },
   {
     step: 'break',
     title: 'Lose a node',

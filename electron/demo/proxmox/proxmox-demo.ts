@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { Executed } from '../../host/ssh/connection.ts';
+import type { Task } from '../../../agent/core/task-log/task.ts';
 import { AdoptedHistory } from '../../host/task-log/adopted-history.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';
 import { LINKS } from '../plan.ts';
@@ -18,6 +19,10 @@ const CHANGE_MS = 300;
 export class ProxmoxDemo implements Lab {
   /** The applies of the demo stay in memory. */
   readonly history = new AdoptedHistory(null, () => undefined);
+  /** The task log of the simulated cluster, which must not be stored with that of the real ones. */
+  readonly tasks: Task[] = [];
+  /** A node that is only cut off or fenced does not count for the tour's step "Lose a node". */
+  hasKilled = false;
   readonly #cluster = new SimulatedCluster(Date.now());
   readonly #journal = new Journal();
   readonly #listeners = new Set<(hasChanged: boolean) => void>();
@@ -89,6 +94,7 @@ export class ProxmoxDemo implements Lab {
   }
 
   async kill(...names: readonly string[]): Promise<void> {
+    this.hasKilled = true;
     this.#change(() => names.forEach((name) => this.#cluster.powerOff(this.#cluster.machine(name))));
   }
 

@@ -80,9 +80,14 @@ export class DemoRuns {
     return this.historyOf(id) !== null;
   }
 
+  /** The running Proxmox VE demo, if this cluster or host belongs to it. Without an id, it is returned in any case. */
+  findProxmox(id: string | null): ProxmoxDemo | null {
+    return (id === null || isOfDemo(id)) && this.present?.demo instanceof ProxmoxDemo ? this.present.demo : null;
+  }
+
   /** The applies of the Proxmox VE demo, for the id of its cluster or of one of its hosts. Null for any other id. */
   historyOf(id: string): ProxmoxDemo['history'] | null {
-    return isOfDemo(id) && this.present?.demo instanceof ProxmoxDemo ? this.present.demo.history : null;
+    return this.findProxmox(id)?.history ?? null;
   }
 
   /** The demo as the page gets it; null while none runs. */
@@ -116,7 +121,8 @@ export class DemoRuns {
       if (isWhole && run.isStarting && run.demo instanceof Demo) run.demo.addGuests();
       if (isWhole) run.isStarting = false;
       // With HA, the loss of one node is the failure to try.
-      if (!run.isStarting && isHit && (!quorum.quorate || run.demo instanceof ProxmoxDemo)) run.tried.add('break');
+      const isBroken = run.demo instanceof ProxmoxDemo ? run.demo.hasKilled : !quorum.quorate;
+      if (!run.isStarting && isHit && isBroken) run.tried.add('break');
       if (isWhole && run.tried.has('break')) run.tried.add('heal');
     }
   }

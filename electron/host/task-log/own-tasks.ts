@@ -14,6 +14,8 @@ interface OwnTaskPorts {
   keepsTaskLog(clusterId: string): boolean;
   /** Applies of corosync.conf on other clusters, which have a record of their own: by the name of one, or all. */
   applies(cluster: string | null): readonly EndedApply[];
+  /** The log of the Proxmox VE demo, which is kept in memory. Null if the cluster is another one, or if that demo is not running. */
+  demoLog(clusterId: string | null): { readonly tasks: Task[]; readonly history: { all(): EndedApply[] } } | null;
   /** The person who uses the app now: `ann@laptop`. */
   author(): string;
   warn(message: string): void;
@@ -39,6 +41,12 @@ export class OwnTasks {
   begin(operation: OperationView): (end: OperationView) => void {
     const { clusterId, kind } = operation;
     const by = this.#ports.author();
+    const demo = clusterId === null ? null : this.#ports.demoLog(clusterId);
+    if (demo !== null && !WITHOUT.has(kind)) {
+      const note = (view: OperationView): void => void demo.tasks.push(taskOf(view, by));
+      note(operation);
+      return note;
+    }
     const isOurs = kind === 'uninstall-agent' || (clusterId !== null && !this.#ports.keepsTaskLog(clusterId));
     const isNoted = isOurs && !WITHOUT.has(kind);
     if (isNoted) this.#append({ ...taskOf(operation, by), ...(this.#process !== null && { process: this.#process }) });
@@ -62,7 +70,9 @@ export class OwnTasks {
         ? { ...task, outcome: 'broken-off', detail: 'The app exited before the task finished.' }
         : task;
     });
-    return [...tasks, ...this.#ports.applies(cluster?.name ?? null).map(taskOfApply)];
+    const demo = this.#ports.demoLog(cluster?.id ?? null);
+    const applies = [...this.#ports.applies(cluster?.name ?? null), ...(demo?.history.all() ?? [])];
+    return [...tasks, ...latest(demo?.tasks ?? []), ...applies.map(taskOfApply)];
   }
 }
 

@@ -140,6 +140,10 @@ async function changeToken(): Promise<void> {
   await dialog.getByTestId('timeline-axis').getByText('120 s').waitFor();
   assert.equal(await dialog.getByTestId('timeline-membership').getByTestId('timeline-limit').count(), 1);
   assert.equal(await dialog.getByTestId('timeline-limit').count(), 1);
+  await dialog.getByTestId('plan-warnings').getByText('A node failure would stall the cluster').waitFor();
+  const isDiffWhole =
+    '(({ clientHeight, scrollHeight }) => scrollHeight <= clientHeight)(document.querySelector(".diff"))';
+  assert.ok(await page.evaluate(isDiffWhole), 'the edit is hidden below the change of config_version');
   await showInBothThemes('2-plan');
   await dialog.getByRole('button', { name: 'Show commands' }).click();
   const commands = dialog.getByTestId('native-commands');
@@ -224,6 +228,8 @@ async function repairAuthkey(): Promise<void> {
   await node('pve4', 'member').waitFor();
   await alarm().waitFor({ state: 'detached' });
   await page.getByText('You have completed the tour.').waitFor();
+  const { tasks } = await demo.api.tasks({ most: 10 }, demo.cluster('pve-demo').id);
+  assert.deepEqual(tasks.map(({ kind }) => kind).toReversed(), ['apply-conf', 'apply-conf', 'join', 'repair']);
   await showInBothThemes('7-complete');
 }
 

@@ -32,6 +32,7 @@ const applied: EndedApply = {
 
 const open = (): OwnTasks =>
   new OwnTasks({
+    demoLog: () => null,
     settingsDirectory,
     keepsTaskLog: (clusterId) => clusterId !== 'proxmox',
     applies: () => [applied],

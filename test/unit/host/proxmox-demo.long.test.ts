@@ -126,6 +126,14 @@ test('a host joins', async () => {
   assert.deepEqual(listOnline(), ['pve1', 'pve2', 'pve3', 'pve4']);
 });
 
+test('a node that is only cut off does not count as lost in the tour', async () => {
+  await api.labCut(['pve4']);
+  await waitFor('the cut', () => listOnline().length === 3);
+  await api.labHeal();
+  await waitFor('the return', () => listOnline().length === 4 && cluster().health.isSound);
+  assert.deepEqual(app.snapshot().lab?.demo?.tried.toSorted(), ['change', 'grow', 'rollback']);
+});
+
 test('HA recovers the guest of a node that has lost its power', async () => {
   await api.labKill('pve2');
   assert.deepEqual(listOnline(), ['pve1', 'pve3', 'pve4']);
