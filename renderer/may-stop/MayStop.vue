@@ -31,7 +31,9 @@ const {
 const { answer, error, facts } = useStopAnswer(clusterId, nodeId, kind);
 const isExplained = ref(false);
 const headline = computed(
-  () => (answer.value?.answer === 'yes' && yesText) || (isAnswer ? answer.value?.headline : answer.value?.statement),
+  () =>
+    (answer.value?.answer === 'yes' && error.value === null && yesText) ||
+    (isAnswer ? answer.value?.headline : answer.value?.statement),
 );
 const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
