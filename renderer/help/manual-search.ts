@@ -17,7 +17,7 @@ export interface Passage {
 
 const MAX_RESULTS = 30;
 const MAX_PER_PAGE = 3;
-/** A result must reach this share of the best score. */
+/** Results that score below this fraction of the best result are left out. */
 const MIN_SCORE = 0.15;
 /** A term in one of these places counts as this many occurrences in the text. */
 const OCCURRENCES = { title: 6, keywords: 3, pageTitle: 1 };

@@ -35,7 +35,7 @@ export interface OpenedConf {
   readonly isApplying: boolean;
 }
 
-/** High availability (HA) that is active on the cluster, and may reset nodes during a trial. */
+/** Describes the cluster's active HA. It can reset nodes if an unconfirmed change breaks quorum. */
 export interface ActiveHa {
   readonly sentence: string;
   /** The step that the user must do first; null when it can be disarmed automatically. */
@@ -58,7 +58,7 @@ export interface ConfPlan extends ApplyPlan {
 export interface PlannedTimers {
   /** In the order in which they are raised. */
   readonly changes: readonly TimerChange[];
-  /** Sentences with the commands for what the trial cannot change. */
+  /** Instructions for the timers that the administrator must change by hand. */
   readonly manual: readonly string[];
 }
 
@@ -78,7 +78,7 @@ export interface ApplyConfRequest {
 
 export interface ConfCalls {
   openConf(clusterId: string): Promise<OpenedConf>;
-  /** The facts that an edit of corosync.conf is held against. Each node that can be asked resolves `names`. Changes nothing. */
+  /** Returns the facts about the hosts that the editor needs to validate corosync.conf. Each reachable node also resolves the host names in `names`. */
   machines(clusterId: string, names: readonly string[]): Promise<Machine[]>;
   /** Plans an apply without changing anything. Rejects with the reason when it is impossible. */
   planConf(clusterId: string, text: string, baseDigest: string): Promise<ConfPlan>;
@@ -86,9 +86,9 @@ export interface ConfCalls {
   applyConf(clusterId: string, request: ApplyConfRequest): Promise<{ operation: string }>;
   /** The commands that `applyConf` would send for this request. Changes nothing. */
   planApplyCommands(clusterId: string, request: ApplyConfRequest): Promise<PlannedCommands>;
-  /** Keeps the change. Rejects while the cluster is worse than planned, unless `acceptedLosses` has the key of each loss. */
+  /** Confirms the change. Rejects if the health comparison found problems, unless `acceptedLosses` lists the key of each one. */
   confirmConf(clusterId: string, acceptedLosses?: readonly string[]): Promise<string>;
-  /** Rolls back the trial. Resolves to a sentence when every node is back. */
+  /** Rolls back the unconfirmed change. Resolves to a message for the user once all nodes have restored their files. */
   revertConf(clusterId: string): Promise<string>;
   /** Runs a repair with this text, unless its plan needs a confirmation. */
   emergencyConf(clusterId: string, text: string): Promise<{ operation: string }>;
@@ -107,10 +107,10 @@ export interface ConfCalls {
   moveEngine(clusterId: string, to: EngineKind): Promise<{ operation: string }>;
   /** Restarts the engine of one node, which leaves the ring for some seconds. */
   restartEngine(clusterId: string, nodeId: number): Promise<{ operation: string }>;
-  /** Gives a node of Proxmox VE that has missed a change the cluster's corosync.conf, and restarts its Corosync. */
+  /** Copies the current corosync.conf to a Proxmox VE node that missed a change, and restarts Corosync there. */
   bringBack(clusterId: string, nodeId: number): Promise<{ operation: string }>;
   /** Plans another address, link or name without changing anything. Rejects with the reason when it is impossible. */
   planLiveChange(clusterId: string, request: LiveRequest): Promise<LivePlan>;
-  /** Carries it out while the cluster runs. */
+  /** Changes an address, link or name while the cluster is running. */
   changeLive(clusterId: string, request: LiveRequest): Promise<{ operation: string }>;
 }

@@ -16,7 +16,7 @@ export interface ConsoleOutput {
 export interface ConsoleCalls {
   /** Opens a shell on a terminal of the host and resolves to the id of the console. */
   openConsole(hostId: string, size: TerminalSize, asRoot: boolean): Promise<string>;
-  /** Resolves to the output from the position `from` on, as soon as there is some; after a while also without. */
+  /** Waits for output after the position `from`. Resolves with empty text after a timeout. */
   readConsole(id: string, from: number): Promise<ConsoleOutput>;
   /** Resolves when the host has room for more input. */
   writeConsole(id: string, text: string): Promise<void>;

@@ -1,4 +1,4 @@
-/** Types for the files of /etc/pve, their history, and the changes that a merge has discarded. */
+/** Types for the files in /etc/pve, their history, and the changes that were discarded when two partitions merged. */
 import type { TreeEntry } from '../../../agent/core/pmxcfs/control.ts';
 import type {
   FileHistory as StoredHistory,
@@ -41,6 +41,6 @@ export interface FileCalls {
   setAsideChanges(clusterId: string): Promise<SetAsideChanges[]>;
   /** The discarded contents in base64. Rejects when no reachable node has them. */
   setAsideFile(clusterId: string, id: string, path: string): Promise<string>;
-  /** Ends the finding on all nodes. Deletes nothing. */
+  /** Dismisses the finding about discarded changes on all nodes. The saved files are kept. */
   dismissSetAside(clusterId: string, id: string): Promise<void>;
 }

@@ -16,11 +16,11 @@ export type FirewallChange = Omit<FirewallRequest, 'author'>;
 export interface FirewallCalls {
   /** The firewall of all nodes of the cluster, also on Proxmox VE. Rejects for other clusters without our agent. */
   firewall(clusterId: string): Promise<FirewallState>;
-  /** Gives the files to every node on trial: every node rolls back unless it is confirmed in time. */
+  /** Applies the firewall files on all nodes. Each node rolls back unless the change is confirmed in time. */
   applyFirewall(clusterId: string, change: FirewallChange): Promise<{ operation: string }>;
-  /** Confirms the trial through a new connection, which proves that there is still a way in. Resolves to a sentence. */
+  /** Confirms the change over a new SSH connection, to prove that the rules still allow logins. Resolves to a message for the user. */
   confirmFirewall(clusterId: string): Promise<string>;
-  /** Rolls back the trial. Resolves to a sentence when every node is back. */
+  /** Rolls back the unconfirmed change. Resolves to a message for the user once all nodes have restored their files. */
   rollBackFirewall(clusterId: string): Promise<string>;
   /** Tells whether a connection from this address would reach this port of this node. */
   reaches(clusterId: string, question: ReachQuestion): Promise<ReachAnswer>;

@@ -230,7 +230,7 @@ export interface GuestCalls {
   openGuestConsole(clusterId: string, vmid: number, size: TerminalSize): Promise<string>;
   /** Opens the screen of a virtual machine: a VNC connection, whose bytes the next calls carry. */
   openGuestScreen(clusterId: string, vmid: number): Promise<GuestScreen>;
-  /** Resolves to what has come since the last call, as soon as there is some; after a while also without. */
+  /** Waits for new data from the screen. Resolves without data after a timeout. */
   readScreen(id: string): Promise<ScreenOutput>;
   /** Bytes in base64. */
   writeScreen(id: string, data: string): Promise<void>;

@@ -251,7 +251,7 @@ export interface HostCalls {
   addHost(host: HostAddress, isReadOnly?: boolean): Promise<{ id: string }>;
   /** The hosts in ~/.ssh/config, for import. */
   configuredHosts(): Promise<ConfiguredHost[]>;
-  /** Changes how a host is named and reached. It keeps its place in the list. */
+  /** Changes a host's display name and connection settings, without moving it in the host list. */
   changeHost(id: string, host: HostAddress): Promise<void>;
   removeHost(id: string): Promise<void>;
   reconnect(id: string): Promise<void>;

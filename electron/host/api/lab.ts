@@ -17,7 +17,7 @@ export type DemoStep =
   | 'repair';
 
 export interface LabView {
-  /** Its nodes are being booted and joined: leave them alone until then. */
+  /** True while the lab boots and joins its nodes. Do not change them during that time. */
   readonly starting: boolean;
   readonly nodes: readonly {
     readonly name: string;
@@ -35,7 +35,7 @@ export interface LabView {
     readonly kind: DemoKind;
     readonly links: readonly number[];
     readonly tried: readonly DemoStep[];
-    /** Why its machines have ended. */
+    /** The error that stopped the simulation, or null. */
     readonly failure: string | null;
   };
 }
@@ -49,7 +49,7 @@ export interface LabCalls {
   labCutLink(name: string, link: number): Promise<void>;
   /** Gives one node of the demo another authkey, which only a repair undoes. */
   labReplaceKey(name: string): Promise<void>;
-  /** Starts the demo, or starts it anew. */
+  /** Starts or restarts the demo. */
   startDemo(kind?: DemoKind): Promise<void>;
   leaveDemo(): Promise<void>;
 }

@@ -109,12 +109,12 @@ export type RenamePlan =
   | { readonly live: LivePlan; readonly procedure?: undefined }
   | { readonly procedure: ProcedurePlan; readonly live?: undefined };
 
-/** The checks before a join, and the places that the hosts would get in the cluster. */
+/** The checks before a join, and the node ID and addresses that each host would get. */
 export interface JoinPreflight {
   readonly checks: readonly Check[];
   /** In the order of the hosts, with one address for each link. Empty when one of them cannot be added. */
   readonly places: readonly { readonly nodeId: number; readonly addresses: readonly LinkAddress[] }[];
-  /** Why several hosts can only join one after the other; null when they join together, and all or none of them. */
+  /** The reason why the hosts must join one at a time. Null if they can join in one all-or-nothing operation. */
   readonly apart: string | null;
   /** Set on clusters without our agent. */
   readonly procedure?: ProcedurePlan;
@@ -164,9 +164,9 @@ export interface MembershipCalls extends AddressCalls {
     isOff: boolean,
     answers?: PlanAnswers,
   ): Promise<{ operation: string }>;
-  /** Makes a host that was removed from its cluster while it was off a host of its own. */
+  /** Makes a host standalone that was removed from its cluster while it was powered off. */
   standAlone(hostId: string): Promise<{ operation: string }>;
-  /** Ends the cluster: every node becomes a host of its own. */
+  /** Dissolves the cluster, so that every node becomes a standalone host. */
   dissolve(clusterId: string): Promise<{ operation: string }>;
   /** Says what the change would do to guests, HA and the rest, or rejects with a refusal. Empty when no connected agent has this call. */
   dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;

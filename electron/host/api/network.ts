@@ -4,7 +4,7 @@ import type { NetworkFinding } from '../../../agent/core/health/network/rules.ts
 import type { Check } from '../../../agent/rpc/api.ts';
 import type { LinkHistory, LinkHistoryQuery } from './health.ts';
 
-/** One way of a network test, from one host to another on one link. */
+/** The result of a network test for one direction between two hosts on one link. */
 export type NetworkCell = Cell;
 export type { NetworkFinding };
 
@@ -17,7 +17,7 @@ export interface NetworkTest {
   readonly endedMs: number | null;
   /** From 0 to 1. */
   readonly progress: number;
-  /** From each host to each other on each link. */
+  /** The number of packets that each host sends to each other host on each link. */
   readonly packets: number;
   readonly hosts: readonly { readonly id: number; readonly name: string; readonly hostId: string | null }[];
   readonly links: readonly number[];
@@ -33,14 +33,14 @@ export interface NetworkTestRequest {
   readonly freeHostIds: readonly string[];
   readonly packets: number;
   readonly intervalMs: number;
-  /** Then one packet a second for this time. */
+  /** The duration in seconds of a further test phase, which sends one packet per second. */
   readonly soakS: number;
-  /** Also where the cluster does not use it. */
+  /** Tests multicast even if the cluster does not use it. */
   readonly multicast: boolean;
 }
 
 export interface NetworkCalls {
-  /** A second of packets between the host and all free hosts; nothing when there is no other. */
+  /** Runs a one-second network test between this host and all standalone hosts. Returns no checks if there are no others. */
   checkNetwork(hostId: string): Promise<Check[]>;
   testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;
   /** Round trip, loss and retransmits over time. */

@@ -36,7 +36,7 @@ export interface OperationView {
   readonly kind: OperationKind;
   readonly title: string;
   readonly state: 'running' | 'done' | 'failed' | 'cancelled';
-  /** The new state as a sentence, for when it is done. */
+  /** The message to show when the operation has succeeded. */
   readonly result: string;
   /** The reason of the failure, and what to do next. */
   readonly error: string | null;
@@ -73,7 +73,7 @@ export interface OperationView {
 
 export interface OperationCalls {
   cancel(operation: string): Promise<void>;
-  /** Starts a failed or cancelled operation again, if `canRetry`. */
+  /** Restarts a failed or canceled operation. This is allowed only if its `canRetry` is true. */
   retry(operation: string): Promise<{ operation: string }>;
   /** Removes an ended operation from the list. */
   dismiss(operation: string): Promise<void>;

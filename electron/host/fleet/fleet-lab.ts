@@ -91,7 +91,7 @@ export class FleetLab {
   async change(work: (lab: Lab) => Promise<void>): Promise<void> {
     const lab = this.#lab;
     if (lab === null) throw new Error('No lab is running. Start one with "npm run lab -- up".');
-    // A cluster that is broken on purpose may never be whole.
+    // The demo counts as starting until all nodes are online, which may never happen once the user has stopped one.
     if (this.#demos.present !== null) this.#demos.present.isStarting = false;
     try {
       await work(lab);
@@ -103,7 +103,7 @@ export class FleetLab {
   /** Reads the state of the lab and updates its hosts. Never rejects. */
   async refresh(): Promise<void> {
     const lab = this.#lab;
-    // The demo answers at once, and nobody looks at it again later.
+    // A real lab is polled, so a refresh can be skipped while one is running. The demo is not polled, so it is always refreshed.
     if (lab === null || (this.#isBusy && this.#demos.present === null)) return;
     this.#isBusy = true;
     try {

@@ -161,7 +161,7 @@ function partitionRules(nodes: readonly NodeState[]): string {
   return `${table}\ndelete ${table}\n${rules.length === 0 ? '' : `${table} ${chain}\n`}`;
 }
 
-/** The ports of these nodes on both bridges. nft accepts the name of a port that does not exist. */
+/** Formats an nft set of these nodes' ports on both bridges. It also works in a lab with one bridge, because nft accepts unknown port names. */
 const set = (nodes: readonly NodeState[]): string =>
   `{ ${nodes.map(({ name }) => `"${name}", "${secondPort(name)}"`).join(', ')} }`;
 
