@@ -16,7 +16,7 @@ const RUN_WITHOUT_LIMIT = [
   'agent/guests/backup/scheduled-backups.ts',
   'agent/cli/*/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
   'agent/probe/door.ts',
-  'electron/host/ssh/proxy-command.ts',
+  'electron/host/user-command.ts',
   'electron/lab/{command,ha/equipment,namespace/boot,process/*}.ts',
 ];
 

@@ -41,6 +41,7 @@ const hostFloors = [
   'read-host',
   'agent',
   'ssh',
+  'stores',
 ];
 
 /** The folders of the page. Each may import those after it, and none beside it. */

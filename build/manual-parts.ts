@@ -4,6 +4,7 @@ import { allPrograms } from '../agent/cli/manual/programs.ts';
 import { loadCoverage } from '../test/fixes/coverage.ts';
 import { formatCoverage, formatFindings } from './findings/reference.ts';
 import { PROCEDURE_TABLE, procedureTable } from './procedure-table.ts';
+import { formatSupportedVersions } from './versions-table.ts';
 
 const coverage = await loadCoverage();
 
@@ -11,6 +12,7 @@ export const manualParts = (): Parts =>
   new Map([
     ...generatedParts(allPrograms()),
     [PROCEDURE_TABLE, procedureTable()],
+    ['supported versions', formatSupportedVersions()],
     ['findings', formatFindings(coverage)],
     ['fix-coverage', formatCoverage(coverage)],
   ]);

@@ -49,7 +49,6 @@ const isWatch = process.argv[2] === 'watch';
 const program = isSubcommand ? findSubcommands() : findProgram();
 process.argv.splice(2, 0, ...(isWatch ? watchOptions : []), program);
 if (isWatch) Object.assign(process.env, watchVariables);
-exports.isLongRunning = isWatch;
 const { child } = require('./runtime.cjs');
 // A script that interrupts an apply signals this process only.
 if (isSubcommand && process.platform !== 'win32') process.on('SIGINT', () => child.kill('SIGINT'));

@@ -44,9 +44,8 @@ const env = {
   NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'compiled'),
 };
 
-// A launcher that only waits would keep 45 MB for as long as `ringmaster watch` runs.
-if (!windows && require.main?.exports.isLongRunning === true)
-  process.execve?.(node, [node, scriptOf(program), ...args], env);
+// `ringmaster` and `pvecm` become their program. A child would go on after SIGKILL, and keep a change that was to be rolled back.
+if (!windows && require.main !== module) process.execve?.(node, [node, scriptOf(program), ...args], env);
 const child = spawn(node, [scriptOf(program), ...args], { stdio: 'inherit', env });
 exports.child = child;
 // The terminal sends Ctrl-C to both processes. Other signals reach this one only, and are passed on.

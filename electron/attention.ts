@@ -89,6 +89,7 @@ const shortened = (text: string): string =>
 export function trayView(now: {
   readonly clusters: readonly (Watched & Pick<ClusterView, 'asOfMs'>)[];
   readonly hosts: readonly Pick<HostView, 'connection'>[];
+  readonly damagedSettings?: readonly string[];
 }): TrayView {
   const troubled = now.clusters.filter(({ health }) => isUnhealthy(health.level));
   const worstFirst = now.clusters.toSorted(
@@ -111,10 +112,18 @@ export function trayView(now: {
     ({ connection }) => !['connecting', 'connected', 'unreachable'].includes(connection.kind),
   ).length;
   const link = 'ringmaster://hosts';
-  const ofHosts = waiting === 0 ? [] : [{ text: `${counted(waiting, 'host')} cannot connect: action required`, link }];
+  const ofHosts = [
+    ...(waiting === 0 ? [] : [{ text: `${counted(waiting, 'host')} cannot connect: action required`, link }]),
+    // The hosts of a cluster may be missing because of it.
+    ...(now.damagedSettings === undefined ? [] : [{ text: 'A settings file is damaged: action required', link }]),
+  ];
   const all = [...lines.slice(0, troubled.length), ofHosts, ...lines.slice(troubled.length)].flat();
   const [first = { text: 'No cluster is connected', link }, ...others] = all;
-  return { isTroubled: troubled.length + waiting > 0, tooltip: `Ringmaster\n${first.text}`, lines: [first, ...others] };
+  return {
+    isTroubled: troubled.length + ofHosts.length > 0,
+    tooltip: `Ringmaster\n${first.text}`,
+    lines: [first, ...others],
+  };
 }
 
 /**

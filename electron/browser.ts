@@ -49,6 +49,8 @@ async function main(): Promise<void> {
   });
   if (values.help === true) return console.log(USAGE);
   if (values.version === true) return console.log(`Ringmaster ${packageFile.version}`);
+  if (values.port !== undefined && !(/^\d+$/.test(values.port) && Number(values.port) <= 65_535))
+    throw new Error('--port must be a whole number from 0 to 65535.');
   const isService = values.service === true;
   const named = values.state ?? (isService ? '/var/lib/ringmaster-service' : null);
   const settings = named === null ? openSettingsFolder() : settingsIn(named);

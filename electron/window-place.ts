@@ -1,18 +1,6 @@
 /** The size and place of the window, kept in window.json of the settings folder. */
-import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import * as z from 'zod';
-import { replaceFile } from '../agent/os/durable-file.ts';
-
-const rectangle = {
-  x: z.number().int(),
-  y: z.number().int(),
-  width: z.number().int().positive(),
-  height: z.number().int().positive(),
-};
-const windowPlace = z.object({ ...rectangle, maximised: z.boolean() });
-/** `maximised` is kept beside the size that the window has when it is not. */
-export type WindowPlace = z.infer<typeof windowPlace>;
+import { WINDOW_PLACE, type WindowPlace } from './host/stores/app-stores.ts';
+import { readStore, updateStore } from './host/stores/store.ts';
 
 export type Rectangle = Omit<WindowPlace, 'maximised'>;
 
@@ -58,23 +46,13 @@ function overlap(a: Rectangle, b: Rectangle): number {
 
 const within = (value: number, least: number, most: number): number => Math.min(Math.max(value, least), most);
 
-const FILE = 'window.json';
-
 /** Null when there is none, or when it is damaged: then the window opens as at the first start. */
-export function readPlace(directory: string): WindowPlace | null {
-  try {
-    return windowPlace.parse(JSON.parse(readFileSync(join(directory, FILE), 'utf8')));
-  } catch {
-    return null;
-  }
-}
+export const readPlace = (directory: string): WindowPlace | null => readStore(directory, WINDOW_PLACE).value;
 
 /** Does nothing when the folder cannot be written: the place of a window is not worth an error. */
 export function savePlace(directory: string, place: WindowPlace): void {
-  const file = join(directory, FILE);
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    replaceFile(file, `${JSON.stringify(place)}\n`);
+    updateStore(directory, WINDOW_PLACE, () => place);
   } catch {
     // The next start uses the default.
   }

@@ -22,6 +22,7 @@ import Overlays from './palette/Overlays.vue';
 import OperationsBar from './operation/OperationsBar.vue';
 import RollingBar from './rolling/RollingBar.vue';
 import { helpOpen } from './routing/overlays.ts';
+import DamagedSettings from './shell/DamagedSettings.vue';
 import { lazyScreen } from './ui/lazy-screen.ts';
 import { route, type Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
@@ -106,6 +107,7 @@ const isOld = computed(
       <Sidebar />
       <main class="main stack-0 fills" tabindex="-1">
         <DemoBar />
+        <DamagedSettings v-if="fleet.snapshot?.damagedSettings" :notices="fleet.snapshot.damagedSettings" />
         <CaptureBar />
         <MarkBar v-if="fleet.capture === null" />
         <StateBanner />

@@ -56,7 +56,8 @@ import { Follower } from '../rollout/follower.ts';
 import { Dissolution } from './remove/dissolution.ts';
 import { joinDisk } from '../node/join-note.ts';
 import { withExpectedVotes } from '../rollout/expected-votes.ts';
-import { digestOfKey, keyDisk, newAuthkey } from '../node/key-files.ts';
+import { digestOfKey, keyDisk } from '../node/key-files.ts';
+import { newAuthkey } from '../os/authkey.ts';
 import { KeyPart } from './replace-key/key-part.ts';
 import { FACTS } from '../core/rollout/record.ts';
 import { allFacts } from '../rollout/store.ts';
@@ -200,6 +201,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     digest: (text) => createHash('sha256').update(text, 'utf8').digest('hex'),
     sealingKey: () => keyDisk(layout).read().sealing,
+    keyBytes: () => readFileOrNull(layout.authkey)?.length ?? 0,
   });
   const key = new KeyPart({
     self,

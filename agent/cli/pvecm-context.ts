@@ -178,8 +178,9 @@ export const answer = ({ json = false }: JsonOption, value: unknown, text: strin
 /** Reads an option or argument that is a whole number. */
 export function wholeNumberFrom(least: number, most = Number.MAX_SAFE_INTEGER): (text: string) => number {
   return (text) => {
+    // Number() alone would also read 0x10, 1e3 and 10.000, the last one as 10.
     const value = Number(text);
-    if (text.trim() !== '' && Number.isInteger(value) && value >= least && value <= most) return value;
+    if (/^-?\d+$/.test(text.trim()) && value >= least && value <= most) return value;
     const to = most === Number.MAX_SAFE_INTEGER ? '' : ` to ${most}`;
     throw new InvalidArgumentError(`It must be a whole number from ${least}${to}.`);
   };

@@ -1,13 +1,8 @@
 /** The cluster's keys on this node's disk: the one that its engine encrypts with, and up to two others that open packets. */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../os/layout.ts';
-
-/** corosync-keygen(8) makes 2048 bits; corosync takes 128 to 4096 bytes. */
-const KEY_BYTES = 256;
-/** A fresh authkey in base64. */
-export const newAuthkey = (): string => randomBytes(KEY_BYTES).toString('base64');
 
 /** SHA-256 of the node's key files in hexadecimal, null where there is no file. */
 export interface KeysOnDisk {

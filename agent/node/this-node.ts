@@ -6,7 +6,7 @@ import { loginOf } from '../os/login.ts';
 import { whyForeign } from '../os/check-owner.ts';
 import { openServices } from '../os/services.ts';
 import { nodeClock } from './clock.ts';
-import { newAuthkey } from './key-files.ts';
+import { newAuthkey } from '../os/authkey.ts';
 import { readConfRecord } from './conf-record.ts';
 import { localNetwork } from './network.ts';
 import type { NodeEngine } from './node-engine.ts';

@@ -18,7 +18,7 @@ export function patientTimer(onEnd: () => void, ms: number): NodeJS.Timeout {
       clearInterval(timer);
       onEnd();
     },
-    Math.min(Math.ceil(ms / SLICES), LONGEST_TIMER_MS),
+    Math.min(Math.max(1, Math.ceil(ms / SLICES)), LONGEST_TIMER_MS),
   );
   return timer;
 }

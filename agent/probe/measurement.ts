@@ -6,7 +6,16 @@
 import type { KeyObject } from 'node:crypto';
 import { Arrivals } from './arrivals.ts';
 import { decodePacket, encodePacket, invitationTo, isComing, isInvitation, type Packet } from './packet.ts';
-import { lastsMs, packetsBy, packetsOf, pathsFrom, SIZES, type ProbeHost, type ProbePlan } from '../core/probe/plan.ts';
+import {
+  lastsMs,
+  packetsBy,
+  packetsOf,
+  pathsFrom,
+  SIZES,
+  triesEnginePort,
+  type ProbeHost,
+  type ProbePlan,
+} from '../core/probe/plan.ts';
 import type { HostFacts, HostReport } from '../core/probe/report.ts';
 import { RoundTrips } from './round-trips.ts';
 import { PublishedReports } from './published-reports.ts';
@@ -359,12 +368,10 @@ export class Measurement {
     return [packet, this.#paths.find((one) => one.to.id === packet.from && one.link === link)];
   }
 
-  /** A host without an engine tests whether it reaches the port of one that runs. Members know it of each other. */
   #looksAtEnginePort({ to, link }: Path): boolean {
     const { plan, self } = this.#options;
-    const enginePort = (host: ProbeHost | undefined): number | null =>
-      host?.addresses.find((one) => one.link === link)?.enginePort ?? null;
-    return enginePort(to) !== null && enginePort(plan.hosts.find(({ id }) => id === self)) === null;
+    const addressOf = (host: ProbeHost | undefined) => host?.addresses.find((address) => address.link === link);
+    return triesEnginePort(plan, addressOf(plan.hosts.find(({ id }) => id === self)), addressOf(to));
   }
 
   get #isLed(): boolean {

@@ -11,7 +11,7 @@ import { localNetwork } from '../node/network.ts';
 import { trySetPriority } from '../os/priority.ts';
 import { Measurement, type MeasurementOptions, type ProbeTime, type Outgoing } from './measurement.ts';
 import { DOOR_PORT } from '../node/peers/join-calls.ts';
-import { pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from '../core/probe/plan.ts';
+import { pathsFrom, TEST_PORT, triesEnginePort, type ProbeAddress, type ProbeHost } from '../core/probe/plan.ts';
 import type { HostReport } from '../core/probe/report.ts';
 import { storageTraffic } from '../core/probe/storage-traffic.ts';
 import { openClock, openTestSocket, watchEnginePort, type TestSocket, type TestSocketPlan } from './test-socket.ts';
@@ -64,7 +64,8 @@ export async function takePart(request: TakingPart): Promise<readonly HostReport
     const measurement = new Measurement({ ...request, plan, facts }, moment());
     for (const { to, link } of pathsFrom(plan, self)) {
       const [here, there] = [own, to.addresses].map((addresses) => addresses.find((one) => one.link === link));
-      if (here === undefined || there === undefined || here.enginePort === null || there.enginePort !== null) continue;
+      if (here === undefined || there === undefined || here.enginePort === null) continue;
+      if (!triesEnginePort(plan, there, here)) continue;
       if (await sockets.watch(link, here.address, here.enginePort, { id: to.id, address: there.address }))
         measurement.watchesEnginePort(to.id, link);
     }

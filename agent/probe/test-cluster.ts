@@ -9,6 +9,7 @@ import type { EngineStatus, LinkStatus } from '../core/engine/engine.ts';
 import type { Node } from '../node/node.ts';
 import type { Check } from '../core/procedure.ts';
 import { localAddresses } from '../node/network.ts';
+import { evaluateLinkTest, findBlockedPaths, type LinkChange, type LinkVerdict } from '../core/probe/changed-paths.ts';
 import { networkChecks, notTested, testedBeforeChange } from '../core/probe/checks.ts';
 import { resultOf } from '../core/probe/result.ts';
 import { testKeyOf } from './packet.ts';
@@ -71,6 +72,40 @@ export const checkAddresses = (
   signal: AbortSignal,
 ): Promise<Check[]> => checksOf(() => ({ ...clusterOf(node), addresses }), signal);
 
+/** Added to the number of a running link that the new file drops, so that it can carry the invitations and reports of the test. */
+const FORMER_LINK = 8;
+
+/** The check before an apply: about a second of packets on the links of the new file, also to its ports. Never rejects. */
+export async function checkPlannedLinks(
+  node: TestingNode,
+  change: LinkChange,
+  signal: AbortSignal,
+): Promise<LinkVerdict> {
+  const { conf, running } = change;
+  const listAddresses = (text: string): NewAddress[] =>
+    listedNodes(text).nodes.flatMap(({ addresses, nodeId: id }) => addresses.map((own) => ({ ...own, nodeId: id })));
+  try {
+    const planned = listAddresses(conf);
+    const former = listAddresses(running)
+      .filter(({ address }) => !planned.some((kept) => kept.address === address))
+      .map((dropped) => ({ ...dropped, link: dropped.link + FORMER_LINK }));
+    // The state of the running links says nothing about the planned ones.
+    const cluster = {
+      ...clusterOf(node),
+      conf,
+      addresses: [...planned, ...former],
+      engineLinks: () => [],
+      triesPorts: true,
+    };
+    const test = (): Promise<TestedNetwork> => testNodes(cluster, SHORT, { signal });
+    const { result, findings } = await testedBeforeChange(test, cluster.inRing());
+    const ofPlanned = findings.filter(({ link }) => (link ?? 0) < FORMER_LINK);
+    return evaluateLinkTest(change, networkChecks(result, ofPlanned), findBlockedPaths(result, ofPlanned));
+  } catch (error) {
+    return evaluateLinkTest(change, [notTested(error as Error)], () => false);
+  }
+}
+
 /** The data that a member gives to a new node (changes/join/add-node.ts). */
 interface Ticket {
   readonly nodeId: number;
@@ -114,6 +149,8 @@ interface TestedCluster {
   readonly newcomer?: number | null;
   /** Tests these addresses instead of those in corosync.conf. */
   readonly addresses?: readonly NewAddress[];
+  /** Tests the ports of `conf` on these addresses too. */
+  readonly triesPorts?: boolean;
 }
 
 export const idsInRing = (status: EngineStatus | null): number[] =>
@@ -164,7 +201,7 @@ async function testNodes(
 }
 
 async function planFor(
-  { conf, self, addresses, newcomer = null }: TestedCluster,
+  { conf, self, addresses, newcomer = null, triesPorts }: TestedCluster,
   { link: only, multicast, packets, intervalMs, soakS }: TestRequest,
 ): Promise<ProbePlan> {
   const portOf = enginePorts(conf);
@@ -184,7 +221,8 @@ async function planFor(
         const port = portOf(link);
         // No engine runs on the newcomer yet, so the test can use the very port.
         if (id === newcomer) return { link, address, port, enginePort: null };
-        return { link, address, port: TEST_PORT, enginePort: addresses === undefined ? port : null };
+        const hasEngine = triesPorts === true ? link < FORMER_LINK : addresses === undefined;
+        return { link, address, port: TEST_PORT, enginePort: hasEngine ? port : null };
       }),
   }));
   if (hosts.length < 2) throw new Error('the cluster has only one node, so there is no network to test');
@@ -194,6 +232,7 @@ async function planFor(
     packets,
     soakS,
     centre: newcomer,
+    triesPorts,
     leader: self,
     intervalMs: Math.max(intervalMs, leastInterval({ hosts })),
     multicast: multicast ?? bundledTransport(parse(conf)) === 'udp',

@@ -11,6 +11,7 @@ import { localConf } from '../os/local-conf.ts';
 import { isConfirmed } from './last-good/choose-conf.ts';
 import { readConfRecord } from '../node/conf-record.ts';
 import { readTrial, type Trial } from '../core/rollout/record.ts';
+import { trialKey } from './trial-key.ts';
 import { instantOn } from '../os/boot-id.ts';
 import { timeLeft } from '../core/stored-deadline.ts';
 
@@ -20,8 +21,8 @@ export interface TrialDisk {
   writeConf(text: string): void;
   readTrial(): Trial | null;
   writeTrial(trial: Trial): void;
-  /** Puts the trial and both files beside the present ones. */
-  stage(trial: Trial): void;
+  /** Puts the trial and both files beside the present ones. A new authkey is then installed and restored with the file. */
+  stage(trial: Trial, authkey?: Uint8Array): void;
   /** The staged trial becomes the present one. */
   begin(): void;
   /** The staged file becomes corosync.conf. Where it is gone, `text`, which it held, is written. */
@@ -57,10 +58,12 @@ export function knownConfs(layout: NodeLayout): string[] {
 
 export function trialDisk(layout: NodeLayout): TrialDisk {
   const conf = localConf(layout);
+  const key = trialKey(layout);
   const present = trialFile(layout);
   const staged = `${present}.staged`;
   const discard = (): void => {
     conf.discardStaged();
+    key.discard();
     rmSync(staged, { force: true });
   };
   return {
@@ -68,9 +71,11 @@ export function trialDisk(layout: NodeLayout): TrialDisk {
     writeConf: conf.replace,
     readTrial: () => trialOn(layout),
     writeTrial: (trial) => replaceFile(present, JSON.stringify(trial)),
-    stage: (trial) => {
+    stage: (trial, authkey) => {
       try {
         conf.stage(trial.change.after);
+        key.discard();
+        if (authkey !== undefined) key.stage(authkey);
         replaceFile(staged, JSON.stringify(trial));
       } catch (error) {
         discard();
@@ -78,8 +83,15 @@ export function trialDisk(layout: NodeLayout): TrialDisk {
       }
     },
     begin: () => moveFile(staged, present),
-    install: conf.installStaged,
-    putBack: conf.putBack,
+    // The new file never is on disk without its key.
+    install: (text) => {
+      key.install();
+      conf.installStaged(text);
+    },
+    putBack: (before) => {
+      conf.putBack(before);
+      key.putBack();
+    },
     clear: () => {
       rmSync(present, { force: true });
       discard();
@@ -100,7 +112,7 @@ export function putBackOverdue(layout: NodeLayout): string | null {
   const { before, engine } = trial.change;
   const old = engine?.from ?? preferredEngine(layout);
   if (conf.read() === before && preferredEngine(layout) === old) return null;
-  conf.putBack(before);
+  trialDisk(layout).putBack(before);
   preferEngine(layout, old);
   return 'an unconfirmed corosync.conf change expired while this node was off: starting with the previous file';
 }

@@ -9,13 +9,13 @@ export const BUILTINS = words(`
 `);
 
 export const PROGRAMS = words(`
-  apt-config apt-get arping awk
+  apache2ctl apt-config apt-get arping awk
   base64 basename bash
   cat ceph certutil chgrp chmod chown chpasswd chroot cibadmin cksum cmp comm conntrack corosync corosync-cfgtool corosync-cmapctl
   corosync-cpgtool corosync-keygen corosync-objctl corosync-qdevice-net-certutil corosync-qdevice-tool corosync-qnetd
   corosync-qnetd-certutil corosync-qnetd-tool corosync-quorumtool cp crm crm_attribute crm_mon crm_node crm_resource crm_simulate
   crmadmin cut
-  date dd deb-systemd-helper deb-systemd-invoke df diff dirname dmesg dnf dpkg dpkg-query drbdsetup du
+  date dd deb-systemd-helper deb-systemd-invoke df diff dirname dlm_tool dmesg dnf dpkg dpkg-deb dpkg-query drbdsetup du
   e2fsck editor env ether-wake etherwake expr
   find findmnt firewall-cmd flock free
   getent grep gzip

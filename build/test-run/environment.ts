@@ -8,7 +8,7 @@ export const OWN_NETWORK = 'RINGMASTER_TEST_OWN_NETWORK';
 export const COMMIT = 'RINGMASTER_TEST_COMMIT';
 /** Set in a landing: a file with many seeds or cases runs only those that have their turn (turns.ts). */
 export const BY_TURNS = 'RINGMASTER_TEST_BY_TURNS';
-/** 12 or 13, set by whoever runs the tests: the release of the real hosts and guests, whatever its turn. */
+/** 12, 13 or testing, set by whoever runs the tests: the release of the real hosts and guests, whatever its turn. */
 export const DEBIAN = 'RINGMASTER_TEST_DEBIAN';
 /** Set when the tests of the app are to save screenshots. */
 export const PICTURES = 'RINGMASTER_TEST_PICTURES';

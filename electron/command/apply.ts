@@ -17,6 +17,7 @@ interface Choices {
   readonly keepHaArmed?: boolean;
   readonly keepTimers?: boolean;
   readonly allowUnsafeRollback?: boolean;
+  readonly allowQuorumLoss?: boolean;
   readonly acceptLoss?: readonly string[];
   /** Seconds. */
   readonly confirmWithin: number;
@@ -37,6 +38,7 @@ export function addApplyCommand(program: Command): void {
     .option('--keep-ha-armed', 'leave HA armed although the plan advises to disarm it')
     .option('--keep-timers', 'do not raise the timers of Pacemaker and sbd that the plan names')
     .option('--allow-unsafe-rollback', 'apply although the present file is too broken to roll back to')
+    .option('--allow-quorum-loss', 'apply although the network test shows a loss of quorum, to test the rollback')
     .option('--accept-loss <key>', 'keep the change despite this loss, such as link:1 (repeatable)', repeated)
     .option(
       '--confirm-within <seconds>',
@@ -61,8 +63,9 @@ const refused = (reason: string): Outcome => ({ outcome: 'refused', message: `No
 
 /** `--yes` makes none of the risky choices. */
 export function whyNotConfirmed(plan: ConfPlan, choices: Choices): string | null {
-  const { ha, rollback } = listChoices(plan);
+  const { ha, quorum, rollback } = listChoices(plan);
   const missing = [
+    choices.allowQuorumLoss !== true && quorum,
     !(choices.disarmHa === true && plan.ha?.canDisarm === true) && plan.ha?.refusalWhileArmed,
     choices.disarmHa !== true && choices.keepHaArmed !== true && ha,
     choices.allowUnsafeRollback !== true && rollback,
@@ -91,6 +94,7 @@ export async function applyPlan(run: Run, plan: ConfPlan, choices: Choices): Pro
     version,
     confirmWithinMs: choices.confirmWithin * 1000,
     disarmHa: choices.disarmHa === true && ha?.canDisarm === true,
+    allowQuorumLoss: choices.allowQuorumLoss,
     ...(timers !== undefined && { raiseTimers: choices.keepTimers !== true }),
   };
   const earlier = (await client.api.confHistory(clusterId)).map(({ id }) => id);

@@ -5,10 +5,10 @@ import { join, resolve } from 'node:path';
 import type { BackendApi, Snapshot } from '../host/api.ts';
 import { HostApp } from '../host/app.ts';
 import type { Visit } from '../host/fleet/fleet-settings.ts';
-import { openSettingsFolder, settingsIn } from '../host/settings-folder.ts';
-import { reasonOf } from '../host/saving.ts';
-import { EMPTY, readSettings, type Saved } from '../host/settings.ts';
-import { progress } from './output.ts';
+import { openSettingsFolder, settingsIn, type SettingsFolder } from '../host/settings-folder.ts';
+import { EMPTY, HOSTS, type Saved } from '../host/settings.ts';
+import { readStore } from '../host/stores/store.ts';
+import { findHostsNotice } from './damaged-settings.ts';
 
 /** All that a subcommand may use: the calls of the page, and its snapshot. */
 export interface Client {
@@ -25,24 +25,22 @@ export interface BackEnd extends Client {
 export interface Settings {
   readonly directory: string;
   readonly saved: Saved;
+  /** Why hosts may be missing from `saved`, or null. */
+  readonly damage: string | null;
 }
+
+export const findSettingsFolder = (named: string | undefined): SettingsFolder =>
+  named === undefined ? openSettingsFolder() : settingsIn(resolve(named));
 
 /** Throws when a change is wanted and the file that has the read-only mode cannot be read. */
 export function readAppSettings(named: string | undefined, mayChange: boolean): Settings {
-  const directory = named === undefined ? openSettingsFolder().settingsDirectory : resolve(named);
-  let fault: string;
-  try {
-    const saved = readSettings(directory) ?? EMPTY;
-    if (!('kind' in saved)) return { directory, saved };
-    fault = saved.clause;
-  } catch (error) {
-    fault = `cannot be read: ${reasonOf(error)}`;
-  }
-  const sentence = `${join(directory, 'hosts.json')} ${fault}`;
-  if (mayChange)
-    throw new Error(`${sentence}. It may have put this cluster in read-only mode, so nothing was changed.`);
-  progress(`${sentence}. The saved hosts are not used.`);
-  return { directory, saved: EMPTY };
+  const directory = findSettingsFolder(named).settingsDirectory;
+  const { fault, unsavedNotice, value } = readStore(directory, HOSTS);
+  if (fault !== null && mayChange)
+    throw new Error(
+      `${join(directory, HOSTS.name)} ${fault.clause}. It may have put this cluster in read-only mode, so nothing was changed.`,
+    );
+  return { directory, saved: value ?? EMPTY, damage: unsavedNotice ?? findHostsNotice(directory) };
 }
 
 export function startBackEnd({ directory, saved }: Settings, purpose: Visit['purpose']): BackEnd {

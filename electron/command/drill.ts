@@ -132,9 +132,10 @@ async function runDrill(
   [plan.title, ...formatRows({ plan, request, measured: NOT_MEASURED }), plan.forecast.basis, ...plan.warnings].forEach(
     (line) => progress(line),
   );
+  // No flag would help.
+  if (plan.refusals.length > 0) return refused(plan.refusals.join(' '));
   const needsName = choices.confirm !== undefined || workloads.length > 0 || fault.kind === 'isolate';
   const missing = [
-    ...plan.refusals,
     ...(needsName && choices.confirm !== name
       ? [
           `The drill interrupts ${listed(workloads) || 'the node'}. Accept that with --confirm and the name of the cluster.`,

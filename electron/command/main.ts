@@ -2,16 +2,25 @@
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { messageOf } from '../../agent/core/result.ts';
+import { findSettingsFolder } from './back-end.ts';
+import { followDamage } from './damaged-settings.ts';
+import type { LoginOptions } from './options.ts';
 import { EXIT, flushOutput, progress } from './output.ts';
 import { createProgram } from './program.ts';
 
 async function main(): Promise<void> {
+  let printDamage: (() => void) | undefined;
   try {
-    await createProgram().parseAsync();
+    const program = createProgram().hook('preAction', (_, command) => {
+      printDamage = followDamage(findSettingsFolder(command.opts<LoginOptions>().settings), command.name() === 'check');
+    });
+    await program.parseAsync();
   } catch (error) {
     if (!(error instanceof CommanderError)) progress(`ringmaster: ${messageOf(error)}`);
     process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? EXIT.ok : EXIT.unknown;
   }
+  await flushOutput();
+  printDamage?.();
   await flushOutput();
   // A login to a host that does not answer would keep the process alive.
   process.exit();

@@ -1,8 +1,9 @@
 /** `ringmaster may-stop`: the forecast for a shutdown of some nodes. It changes nothing. */
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { nodeNamed } from '../../agent/core/conf/named-node.ts';
 import { findingText } from '../../agent/core/health/finding.ts';
 import { stopFacts } from '../../agent/core/may-stop/collect.ts';
+import type { StopEnding } from '../../agent/core/may-stop/facts.ts';
 import { answerText, mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterMember } from '../host/api.ts';
@@ -13,6 +14,8 @@ import { Session } from './session.ts';
 
 interface MayStopOptions extends LoginOptions {
   readonly target?: readonly string[];
+  readonly reboot?: boolean;
+  readonly powerOff?: boolean;
   readonly json?: boolean;
 }
 
@@ -21,9 +24,11 @@ const EXIT_CODES = { yes: EXIT.ok, 'yes-but': EXIT.warning, no: EXIT.critical } 
 export function addMayStopCommand(program: Command): void {
   const command = program
     .command('may-stop')
-    .description('check whether nodes can be shut down together, and show what would stop; changes nothing')
+    .description('check whether nodes can be shut down or rebooted together, and show what would stop; changes nothing')
     .argument('<node...>', 'a target that is a node; with --target, the name of a node')
     .option('--target <target>', 'reach the cluster through this target (repeatable)', repeated)
+    .addOption(new Option('--reboot', 'answer only for a reboot').conflicts('powerOff'))
+    .option('--power-off', 'answer only for a power-off')
     .option('--json', 'print JSON');
   withLoginOptions(command, '0 yes, 1 yes with warnings, 2 no, 3 unknown.').action(
     (nodes: readonly string[], options: MayStopOptions) =>
@@ -50,7 +55,8 @@ async function answer(wanted: readonly string[], options: MayStopOptions): Promi
     const members = [...new Set(wanted.map(findNode))];
     await session.examine();
     const nodeIds = members.map(({ nodeId }) => nodeId);
-    const said = await session.inTime(askMayStop(session, cluster.id, nodeIds));
+    const ending = options.reboot === true ? 'reboot' : options.powerOff === true ? 'power-off' : 'either';
+    const said = await session.inTime(askMayStop(session, cluster.id, nodeIds, ending));
     const { gaps, isComplete } = session.requireCluster();
     if (!isComplete && said.answer !== 'no') throw new Error(gaps.join(' '));
     if (options.json === true) {
@@ -64,7 +70,12 @@ async function answer(wanted: readonly string[], options: MayStopOptions): Promi
   }
 }
 
-export async function askMayStop(client: Client, clusterId: string, nodeIds: readonly number[]): Promise<StopAnswer> {
+export async function askMayStop(
+  client: Client,
+  clusterId: string,
+  nodeIds: readonly number[],
+  ending: StopEnding = 'either',
+): Promise<StopAnswer> {
   const readCluster = () => client.snapshot().clusters.find(({ id }) => id === clusterId);
   const othersOf = (nodeId: number): number[] => nodeIds.filter((other) => other !== nodeId);
   // Without quorum the guests may be unknown, and the answer says so.
@@ -76,8 +87,9 @@ export async function askMayStop(client: Client, clusterId: string, nodeIds: rea
   if (cluster === undefined) throw new Error('This cluster no longer exists.');
   const known = { cluster: cluster.facts, verdict: cluster.health, guests: listed?.guests ?? null };
   return mayStop(
-    ...nodeIds.map((nodeId, at) =>
-      stopFacts({ ...known, details: details[at] ?? null }, nodeId, 'off', othersOf(nodeId)),
-    ),
+    ...nodeIds.map((nodeId, at) => ({
+      ...stopFacts({ ...known, details: details[at] ?? null }, nodeId, 'off', othersOf(nodeId)),
+      ending,
+    })),
   );
 }

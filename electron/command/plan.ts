@@ -5,6 +5,7 @@ import { unifiedDiff } from '../../agent/core/conf/change-report/unified-diff.ts
 import { model, parse, removeKey } from '../../agent/core/conf/index.ts';
 import { createKeyFilter } from '../../agent/core/conf/inline-key.ts';
 import { withEffects } from '../../agent/core/health/finding.ts';
+import { refuseQuorumLoss } from '../../agent/core/probe/changed-paths.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterView, ConfPlan, OpenedConf } from '../host/api.ts';
 import type { Client } from './back-end.ts';
@@ -77,7 +78,9 @@ export async function runWithPlan(file: string, options: PlanOptions, apply: App
     review = await session.inTime(reviewFile(session, cluster.id, text));
     if (review.change === undefined) return review;
     if (options.json !== true) print(formatChange(review.change));
-    return apply === null ? review : apply(session, cluster, review.change.plan);
+    if (apply !== null) return apply(session, cluster, review.change.plan);
+    const { quorum } = listChoices(review.change.plan);
+    return quorum === undefined ? review : { outcome: 'refused', message: `Nothing was changed. ${quorum}` };
   };
   const { message, outcome } = await run().catch((error: unknown): Outcome => {
     return { outcome: 'unknown', message: messageOf(error) };
@@ -125,13 +128,18 @@ export async function reviewFile(client: Client, clusterId: string, text: string
 }
 
 /** A sentence for each risk that the user must accept, with its flags. */
-export function listChoices({ ha, isRollbackUnsafe }: ConfPlan): { ha?: string; rollback?: string } {
+export function listChoices({
+  ha,
+  isRollbackUnsafe,
+  quorumLoss,
+}: ConfPlan): Partial<Record<'ha' | 'quorum' | 'rollback', string>> {
   const keepArmed = ha?.refusalWhileArmed === undefined ? ', or --keep-ha-armed' : '';
   return {
     ...(ha?.canDisarm === true &&
       (ha.needsDisarm === true || ha.refusalWhileArmed !== undefined) && {
         ha: `HA should be disarmed until the change is kept or rolled back: apply with --disarm-ha${keepArmed}.`,
       }),
+    ...(quorumLoss !== undefined && { quorum: refuseQuorumLoss(quorumLoss) }),
     ...(isRollbackUnsafe && {
       rollback: 'A rollback would not restore a working file: apply with --allow-unsafe-rollback.',
     }),
@@ -144,6 +152,7 @@ type Change = NonNullable<Review['change']>;
 function formatChange({ plan, present }: Change): string {
   const { ha, text, timers } = plan;
   const hideKeys = createKeyFilter(present, text);
+  const choices = listChoices(plan);
   const notes = [
     ha?.sentence,
     ha?.advice,
@@ -152,7 +161,8 @@ function formatChange({ plan, present }: Change): string {
     ...(timers?.changes.map(({ fromS, name, toS, why }) => `${name} is raised from ${fromS} s to ${toS} s. ${why}`) ??
       []),
     ...(timers?.manual ?? []),
-    ...Object.values(listChoices(plan)),
+    choices.ha,
+    choices.rollback,
   ].flatMap((note) => note || []);
   const lines = [...unifiedDiff(present, text, hideKeys), '', ...formatPlan(plan).trimEnd().split('\n'), ...notes];
   return `${lines.map(hideKeys).join('\n')}\n`;

@@ -1,4 +1,5 @@
 /** Writes the result of `check` for a person or a monitoring plugin, and for Prometheus. Pure. */
+import { findingText } from '../../agent/core/health/finding.ts';
 import { formatChecks, formatProblems } from '../../agent/core/health/presenter/plain-text.ts';
 import { gauge, metricsText, type Labels, type Sample } from '../../agent/core/metrics-text.ts';
 import { visibleLine } from '../../agent/core/visible-text.ts';
@@ -30,7 +31,9 @@ export function formatText(subjects: readonly Subject[], isBrief: boolean): stri
   const details = all.flatMap(({ cluster, report }) => {
     if (cluster === null) return [];
     const title = all.length > 1 ? [`${report.state.toUpperCase()} - ${nameOf(report)}`] : [];
-    const notes = report.gaps.map((gap) => `Note: ${gap}`);
+    // Other advice is left out, but an ordinary update of the packages turns this one into an outage.
+    const upgrade = isBrief ? [] : cluster.health.causes.filter(({ fault }) => fault === 'corosync-not-ready');
+    const notes = [...upgrade.map(findingText), ...report.gaps].map((note) => `Note: ${note}`);
     const blocks = [[...title, ...formatChecks(cluster)], ...(isBrief ? [] : formatProblems(cluster)), notes];
     return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`));
   });

@@ -100,11 +100,15 @@ export class Session implements Client {
     return [...Map.groupBy(placed, ({ cluster, target }) => cluster ?? target).values()].map((same) => {
       const targets = same.map(({ target }) => target);
       const cluster = same[0]?.cluster ?? null;
-      if (cluster !== null) return { targets, cluster, ...this.#findGaps(cluster, snapshot) };
+      const doubts = targets.flatMap((target) => this.#doubt(target) ?? []);
+      if (cluster !== null) {
+        const { gaps, isComplete } = this.#findGaps(cluster, snapshot);
+        return { targets, cluster, gaps: [...doubts, ...gaps], isComplete: isComplete && doubts.length === 0 };
+      }
       const gaps = same.flatMap(({ hosts }) =>
         hosts.map((view) => whyNotRead(view) ?? `${view.host.name} is in no cluster.`),
       );
-      return { targets, cluster, gaps, isComplete: false };
+      return { targets, cluster, gaps: [...gaps, ...doubts], isComplete: false };
     });
   }
 
@@ -134,6 +138,13 @@ export class Session implements Client {
 
   get #leftMs(): number {
     return this.#deadlineMs - performance.now();
+  }
+
+  /** The name of a saved host or cluster that is lost would be looked up in the DNS, and may lead to another, healthy cluster. */
+  #doubt(target: string): string | null {
+    const { damage } = this.#settings;
+    const isGuessed = isPlainName(target) && this.#hostTargets.has(target) && this.#findSaved(target) === undefined;
+    return damage !== null && isGuessed ? `${target} may be the name of a saved host or cluster. ${damage}` : null;
   }
 
   #hostsOf(target: string, { hosts }: Snapshot): HostView[] {

@@ -1,7 +1,9 @@
 /** `ringmaster shutdown` and `ringmaster start`: the whole cluster. The nodes do the work, and the commands follow it. */
 import type { Command } from 'commander';
 import { messageOf } from '../../agent/core/result.ts';
+import { quoteAll } from '../../agent/core/shell-word.ts';
 import { until } from '../../agent/os/wait.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { ProcedurePlan, ShutdownView } from '../host/api.ts';
 import { followOperation } from './follow-operation.ts';
 import { whyNotRead } from './logins.ts';
@@ -16,6 +18,7 @@ interface Options extends LoginOptions {
   /** Seconds. */
   readonly killAfter?: number;
   readonly skipMissing?: boolean;
+  readonly confirmOff?: readonly string[];
   readonly json?: boolean;
 }
 
@@ -27,6 +30,8 @@ const EXIT_CODES = {
   refused: EXIT.critical,
   unknown: EXIT.unknown,
 } as const;
+
+type Answer = ShutdownView['answers'][number];
 
 interface Outcome {
   readonly outcome: keyof typeof EXIT_CODES;
@@ -45,7 +50,7 @@ export function addShutdownCommands(program: Command): void {
       secondsFrom(10, 7200),
     )
     .option('--json', 'print JSON');
-  withLoginOptions(shutdown, '0 no node responds any more, 1 undone, 2 refused, 3 unknown.').action(
+  withLoginOptions(shutdown, '0 all nodes have powered off, 1 undone, 2 refused, 3 unknown.').action(
     (targets: readonly string[], options: Options) => run(targets, options, (session) => shutDown(session, options)),
   );
   const start = program
@@ -53,8 +58,13 @@ export function addShutdownCommands(program: Command): void {
     .description('wake a cluster that was shut down from this computer, and wait until it has started')
     .argument('<cluster>', 'the name of the cluster')
     .option('--skip-missing', 'start as soon as there is quorum; HA fences the missing nodes')
+    .option(
+      '--confirm-off <nodes>',
+      'confirm that these nodes (separated by commas) are powered off, and start without their votes',
+      (text) => text.split(','),
+    )
     .option('--json', 'print JSON');
-  withLoginOptions(start, '0 started, 1 started with failures, 2 refused, 3 unknown.').action(
+  withLoginOptions(start, '0 everything runs again, 1 started with failures, 2 refused, 3 unknown.').action(
     (name: string, options: Options) => run([], options, (session) => startCluster(session, name, options)),
   );
 }
@@ -118,18 +128,31 @@ async function startCluster(session: Session, name: string, options: Options): P
   if (other !== undefined) return refused(`Several clusters are named ${name}. Use the app.`);
   if (view.phase !== 'off') return refused(`${view.title} No shutdown of it is open in these settings.`);
   loadKeys(session.files, view.id);
-  for (const { host } of view.nodes) await session.api.addHost(withLogin(host, options));
+  for (const host of [...view.nodes.map((node) => node.host), ...view.offlineHosts])
+    await session.api.addHost(withLogin(host, options));
   await session.connect();
   const { phase } = (await session.api.shutdowns()).find(({ id }) => id === view.id) ?? view;
   if (phase === 'off' || phase === 'starting') await session.api.startCluster(view.id);
-  let maySkip = options.skipMissing === true;
+  const { confirmOff = [], skipMissing = false } = options;
+  const isWanted = ({ kind, nodes = [] }: Answer): boolean =>
+    kind === 'force-quorum' ? nodes.every((node) => confirmOff.includes(node)) : kind === 'skip-nodes' && skipMissing;
+  const given = new Set<Answer['kind']>();
   return follow(session, view.id, async ({ answers }) => {
-    if (!maySkip || !answers.some(({ kind }) => kind === 'skip-nodes')) return false;
-    await session.api.answerShutdown(view.id, 'skip-nodes');
-    maySkip = false;
+    const answer = answers.find((offered) => isWanted(offered) && !given.has(offered.kind));
+    if (answer === undefined) return false;
+    await session.api.answerShutdown(view.id, answer.kind);
+    given.add(answer.kind);
     return false;
   });
 }
+
+/** The nodes do the work, so the administrator can interrupt this command and run another. */
+const formatWayOn = (cluster: string, { confirmation, nodes }: Answer): string[] =>
+  nodes === undefined
+    ? []
+    : [
+        `If you are sure that ${withoutFullStop(confirmation ?? '')}, run: ${quoteAll(['ringmaster', 'start', cluster, '--confirm-off', nodes.join(',')])}`,
+      ];
 
 /** Reports the progress until the shutdown has ended, or `isEnough` says so. */
 async function follow(
@@ -143,18 +166,22 @@ async function follow(
     const { hosts, shutdowns = [] } = session.snapshot();
     const view = shutdowns.find((known) => known.id === id);
     if (view === undefined) throw new Error('The shutdown is no longer known.');
-    const { detail, needsAttention, nodes, phase, title } = view;
+    const { answers, cluster, detail, isSeenOff, needsAttention, nodes, phase, title } = view;
     const message = `${title} ${detail}`;
     if (phase === 'halted') throw new Error(message);
     if (phase === 'started' || phase === 'undone')
       end = { outcome: phase === 'started' && needsAttention ? 'incomplete' : phase, message };
-    else if (await isEnough(view)) end = { outcome: 'off', message };
-    if (end !== undefined && end.outcome !== 'off') deleteKeys(session.files, id);
+    else if (await isEnough(view)) end = { outcome: isSeenOff ? 'off' : 'unknown', message };
+    if (phase === 'started' || phase === 'undone') deleteKeys(session.files, id);
     if (end !== undefined) return true;
     const lines = [
       message,
+      ...answers.flatMap((answer) => formatWayOn(cluster, answer)),
       ...nodes.flatMap(({ activity, name }) => (activity ? `${name}: ${activity}` : [])),
-      ...hosts.flatMap((host) => (host.connection.kind === 'unreachable' ? [] : (whyNotRead(host) ?? []))),
+      // A node that is powering off is expected not to answer.
+      ...hosts.flatMap((host) =>
+        phase === 'stopping' || host.connection.kind === 'unreachable' ? [] : (whyNotRead(host) ?? []),
+      ),
     ];
     for (const line of lines) if (!told.includes(line)) progress(line);
     told = lines;

@@ -14,6 +14,7 @@ export const GUEST_NETWORK = '203.0.113';
 
 /** The switches pass UDP to these ports only, as a firewall would. So an edit of the port can break the ring. */
 export const OPEN_PORTS = { from: 5400, to: 5419 };
+export const isOpenPort = (port: number): boolean => port >= OPEN_PORTS.from && port <= OPEN_PORTS.to;
 
 /** The guides need one spare host as a new node, and another one as the QDevice. */
 export const MACHINES = ['demo1', 'demo2', 'demo3', 'spare1', 'spare2'].map((name, index) => ({

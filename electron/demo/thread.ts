@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { parentPort } from 'node:worker_threads';
 import { model, newConf, parse } from '../../agent/core/conf/index.ts';
-import { newAuthkey } from '../../agent/node/key-files.ts';
+import { newAuthkey } from '../../agent/os/authkey.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { nodeId } from '../../agent/core/totem/ids.ts';
 import packageFile from '../../package.json' with { type: 'json' };
@@ -18,7 +18,7 @@ import {
   FILE_SERVER,
   LINKS,
   MACHINES,
-  OPEN_PORTS,
+  isOpenPort,
   type DemoNode,
   type Notice,
   type Order,
@@ -54,7 +54,7 @@ const clusterFiles = { [pathOf('authkey')]: Buffer.from(newAuthkey(), 'base64'),
 
 const notify = (notice: Notice): void => parentPort?.postMessage(notice);
 
-const cabling = new Cabling((port) => port >= OPEN_PORTS.from && port <= OPEN_PORTS.to);
+const cabling = new Cabling(isOpenPort);
 const machines = new Map(
   MACHINES.map(({ addresses, cards, id, isMember, name }) => [
     name,

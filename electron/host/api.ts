@@ -107,6 +107,8 @@ export interface Snapshot {
   readonly staysInTray?: boolean;
   /** The marks of marked clusters, by cluster id. */
   readonly marks: Readonly<Record<string, ClusterMark>>;
+  /** A notice for each damaged settings file, until it is dismissed. Missing when there is none. */
+  readonly damagedSettings?: readonly string[];
 }
 
 export interface FoundTasks {
@@ -157,6 +159,7 @@ export interface BackendApi
   watch(visibility?: 'visible' | 'hidden'): Promise<Snapshot>;
   eventLog(): Promise<HostEvent[]>;
   stayInTray(stays: boolean): Promise<void>;
+  dismissDamage(notices: readonly string[]): Promise<void>;
   /** Searches what was done to this cluster, or else to all clusters and hosts that can be reached. */
   tasks(query: TaskQuery, clusterId?: string): Promise<FoundTasks>;
 

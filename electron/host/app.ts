@@ -47,6 +47,7 @@ import { Renderers } from './renderers.ts';
 import { RollingRuns } from './rolling/rolling-runs.ts';
 import type { Keychain } from './ssh/remembered-secrets.ts';
 import { AdoptedHistory } from './task-log/adopted-history.ts';
+import { DamageNotices } from './damage-notices.ts';
 import { CommandLog } from './task-log/command-log.ts';
 import { OwnTasks } from './task-log/own-tasks.ts';
 import { toStoredFinding } from '../../agent/core/health/older-findings.ts';
@@ -57,7 +58,7 @@ interface HostAppOptions {
   readonly settingsDirectory: string;
   /** The app's own known_hosts, for keys that the user verified. */
   readonly knownHostsFile: string;
-  /** Sentences about the settings, for the events. */
+  /** Sentences about settings that could not be migrated. */
   readonly warnings?: readonly string[];
   readonly lab: Lab | null;
   /** dist/demo, written by build/demo.ts. With it, an app without a lab offers the demo. */
@@ -75,6 +76,7 @@ interface HostAppOptions {
 
 /** A check-up waits this long for the state of HA. */
 const HA_MS = 30_000;
+const RELOAD_MS = 10_000;
 
 export class HostApp {
   /** The calls of the page. `connectRenderer` validates their arguments. */
@@ -97,7 +99,9 @@ export class HostApp {
   readonly #ownTasks: OwnTasks;
   readonly #rolling: RollingRuns;
   readonly #shutdowns: Shutdowns;
+  readonly #damage: DamageNotices | undefined;
   readonly #returning: ReturningNodes | undefined;
+  readonly #reloading: NodeJS.Timeout | undefined;
 
   constructor(options: HostAppOptions) {
     this.#shell = options.shell;
@@ -118,9 +122,11 @@ export class HostApp {
     );
     const warn = (message: string): void =>
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
+    // A command prints the notices itself.
+    this.#damage = isVisit ? undefined : new DamageNotices(options.settingsDirectory, options.warnings ?? [], changed);
     const commandLog = new CommandLog(options.settingsDirectory, warn);
-    const offMarks = new OffMarks(options.settingsDirectory, warn, !isVisit);
-    const acknowledgements = new Acknowledgements(options.settingsDirectory, warn);
+    const offMarks = new OffMarks(options.settingsDirectory, warn);
+    const acknowledgements = new Acknowledgements(options.settingsDirectory);
     this.#captures = new OpenCaptures(options.settingsDirectory, changed);
     const watched = {
       changed,
@@ -186,11 +192,10 @@ export class HostApp {
           void runChange({ title: 'Remove the files of a rollback' }, () => releaseEnded(history, ssh, facts));
       },
     });
-    this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, warn, !isVisit);
+    this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, !isVisit);
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
-    this.#drills = new Drills(options.settingsDirectory, warn, () => context, !isVisit);
+    this.#drills = new Drills(options.settingsDirectory, () => context, !isVisit);
     this.#linkHistories = new LinkHistories(this.#fleet);
-    options.warnings?.forEach(warn);
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
     this.#ownTasks = new OwnTasks({
       settingsDirectory: options.settingsDirectory,
@@ -223,6 +228,7 @@ export class HostApp {
       movingHosts: this.#movingHosts,
       captures: this.#captures,
       commandLog,
+      dismissDamage: (notices) => this.#damage?.dismiss(notices),
       drills: this.#drills,
       checkups: this.#checkups,
       diagnoses: this.#diagnoses,
@@ -243,11 +249,20 @@ export class HostApp {
       changed,
     };
     this.#returning = isVisit ? undefined : new ReturningNodes(context);
+    // `watch` runs for weeks beside the app and the drills, which acknowledge fencings and mark nodes as off.
+    if (options.visit?.purpose === 'watch')
+      this.#reloading = setInterval(() => {
+        acknowledgements.reload();
+        offMarks.reload();
+        this.#fleet.reassess();
+        changed();
+      }, RELOAD_MS).unref();
     this.api = unguardedApi(context);
   }
 
   /** Serves one page until the returned function is called. */
   connectRenderer(channel: RendererChannel): () => void {
+    this.#damage?.refresh();
     this.#checkups.changed();
     this.#diagnoses.changed();
     return this.#renderers.connect(channel, this.#permittedApi());
@@ -269,6 +284,7 @@ export class HostApp {
     const operations = this.#operations.views();
     const clusters = this.#clusters();
     const shutdowns = this.#shutdowns.views();
+    const damagedSettings = this.#damage?.messages ?? [];
     this.#fleet.demos.noteOperations(operations);
     this.#fleet.demos.noteRolling(clusters);
     return {
@@ -295,6 +311,7 @@ export class HostApp {
       canRemember: this.#fleet.remembered.isAvailable,
       ...(this.#shell === 'electron' && { staysInTray: this.#fleet.tray.stays }),
       marks: this.#fleet.marks(),
+      ...(damagedSettings.length > 0 && { damagedSettings }),
     };
   }
 
@@ -314,7 +331,9 @@ export class HostApp {
 
   /** Closes every connection. */
   close(): void {
+    clearInterval(this.#reloading);
     this.#renderers.close();
+    this.#damage?.close();
     this.#captures.closeAll();
     this.#checkups.close();
     this.#diagnoses.close();

@@ -12,7 +12,8 @@ import type { HostAddress } from './api.ts';
 import type { SavedMark } from './cluster-marks.ts';
 import { withoutDefaultName } from './fleet/host-names.ts';
 import { reasonOf, saveLine } from './saving.ts';
-import { loadSettings, readSettings, type Saved, saveSettings } from './settings.ts';
+import { HOSTS, loadSettings, type Saved, saveSettings } from './settings.ts';
+import { examineStore } from './stores/store.ts';
 
 interface Machine {
   readonly platform: NodeJS.Platform;
@@ -82,7 +83,7 @@ function takeOver(from: string, to: string): string[] {
     take(fresh);
     saveLine(join(to, TAKEN), fresh.map(digestOf).join('\n'));
   };
-  attempt('hosts.json', () => takeHosts(from, to, once, warnings));
+  attempt('hosts.json', () => takeHosts(from, to, once));
   const takeLines = (name: string): void =>
     once(name, linesIn(join(from, name)), (fresh) => {
       const own = new Set(linesIn(join(to, name)));
@@ -107,14 +108,13 @@ function takeOver(from: string, to: string): string[] {
 const linesIn = (file: string): string[] =>
   (readFileOrNull(file)?.toString('utf8') ?? '').split(/\r?\n/).filter((line) => line !== '');
 
-function takeHosts(from: string, to: string, once: Once, warnings: string[]): void {
-  const former = readSettings(from);
+function takeHosts(from: string, to: string, once: Once): void {
+  const { fault, value: former } = examineStore(from, HOSTS);
+  if (fault !== null) throw new Error(`it ${fault.clause}`);
   if (former === null) return;
-  if ('kind' in former) throw new Error(`it ${former.clause}`);
   const entries = [...former.hosts, ...former.marks, ...Object.entries(former.maintenance)];
   once('hosts.json', entries, (fresh) => {
-    const { warning, ...own } = loadSettings(to, { isRefilled: true });
-    if (warning !== null) warnings.push(warning);
+    const own = loadSettings(to);
     const isFresh = (entry: unknown): boolean => fresh.some((one) => one === entry);
     const maintenance = fresh.filter((entry): entry is [string, number] => Array.isArray(entry));
     const added = {

@@ -1,13 +1,11 @@
 /** The stored hosts, and how this app treats their clusters: hosts.json in the settings directory. Holds no secrets. */
-import { mkdirSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Inferred } from '../../agent/core/inferred.ts';
-import { readFileOrNull, replaceFile } from '../../agent/os/durable-file.ts';
 import { CLUSTER_COLOURS, type SavedMark } from './cluster-marks.ts';
 import type { HostAddress } from './api.ts';
-import { oneAtATime, reasonOf, saving } from './saving.ts';
+import { decodeJson } from './stores/formats.ts';
+import { readStore, updateStore, type Store } from './stores/store.ts';
 
 type SavedHost = Inferred<typeof hosts>[number];
 
@@ -19,8 +17,6 @@ export interface Saved {
 }
 
 const VERSION = 2;
-/** The format of secrets.json (ssh/remembered-secrets.ts). */
-export const SECRETS_VERSION = 1;
 export const EMPTY: Saved = { hosts: [], marks: [], maintenance: {} };
 
 export const savedAddress = z.object({
@@ -43,150 +39,47 @@ const marks = z.array(
 );
 
 const file = z.discriminatedUnion('version', [
-  z.object({ version: z.literal(1), hosts }).transform((old): Saved => ({ ...EMPTY, hosts: old.hosts })),
+  z.object({ version: z.literal(1), hosts }).transform((old) => ({ version: VERSION, ...EMPTY, hosts: old.hosts })),
   z.object({ version: z.literal(VERSION), hosts, marks, maintenance: z.record(z.string(), z.number()).default({}) }),
 ]);
 
-const FILE = 'hosts.json';
+export const HOSTS: Store<Saved & { readonly version: number }> = {
+  name: 'hosts.json',
+  loss: 'Saved hosts, cluster labels or read-only modes may be missing.',
+  decode: decodeJson(file, VERSION),
+};
 
-/** Reads the settings. A file that is damaged, or of a newer version, is renamed, and the list starts empty. */
-export function loadSettings(
-  directory: string,
-  { isRefilled = false } = {},
-): Saved & {
-  /** A sentence for the user when the file could not be used. */
-  readonly warning: string | null;
-} {
-  const path = join(directory, FILE);
-  try {
-    const found = read(path);
-    if (found === null) return { ...EMPTY, warning: null };
-    if (!('kind' in found)) return { ...found, warning: null };
-    return {
-      ...EMPTY,
-      warning: `${path} ${describeUnusable(found)}. It is kept as ${putAside(path, found)}${isRefilled ? '' : '; the list of hosts is empty now'}.`,
-    };
-  } catch (error) {
-    return { ...EMPTY, warning: `${path} cannot be read: ${reasonOf(error)}.` };
-  }
-}
-
-/** Reads the settings and changes nothing. Returns null when there are none, and the fault of a file that cannot be used. */
-export const readSettings = (directory: string): Saved | Unusable | null => read(join(directory, FILE));
-
-interface Unusable {
-  readonly kind: 'damaged' | 'newer';
-  /** It follows the name of the file: `was damaged`. */
-  readonly clause: string;
-}
-
-const unusable = (newer: number | null, known: number): Unusable =>
-  newer === null
-    ? { kind: 'damaged', clause: 'was damaged' }
-    : { kind: 'newer', clause: `has format ${newer}, but this version of Ringmaster reads format ${known}` };
-
-const describeUnusable = ({ clause, kind }: Unusable): string =>
-  kind === 'damaged'
-    ? clause
-    : `${clause}. To use the file, install the newer version of Ringmaster and restore the original file name`;
-
-/**
- * Renames a file of secrets that is damaged or of a newer version, because the app then begins a new one. Returns a sentence.
- */
-export function unusableSecrets(directory: string): string | null {
-  const path = join(directory, 'secrets.json');
-  try {
-    const text = readFileOrNull(path)?.toString('utf8') ?? '{}';
-    const newer = newerFormat(text, SECRETS_VERSION);
-    if (newer === null && isJson(text)) return null;
-    const fault = unusable(newer, SECRETS_VERSION);
-    return `${path} ${describeUnusable(fault)}. It was renamed to ${putAside(path, fault)}; you will have to enter your saved passwords again.`;
-  } catch (error) {
-    return `${path} cannot be read: ${reasonOf(error)}.`;
-  }
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Returns null when there is no file, and the fault when the file cannot be used. */
-function read(path: string): Saved | Unusable | null {
-  const text = readFileOrNull(path)?.toString('utf8') ?? null;
-  if (text === null) return null;
-  try {
-    const { hosts: listed, marks: marked, maintenance } = file.parse(JSON.parse(text));
-    return { hosts: listed, marks: marked, maintenance };
-  } catch {
-    return unusable(newerFormat(text, VERSION), VERSION);
-  }
-}
-
-function putAside(path: string, { kind }: Unusable): string {
-  const aside = `${path}.${kind}-${Date.now()}`;
-  renameSync(path, aside);
-  return aside;
-}
-
-/** The number of a format that this version does not know yet; null for another text. */
-function newerFormat(text: string, known: number): number | null {
-  try {
-    const { version } = JSON.parse(text) as { version?: unknown };
-    return typeof version === 'number' && version > known ? version : null;
-  } catch {
-    return null;
-  }
+/** Returns what can be used of the file. */
+export function loadSettings(directory: string): Saved {
+  const { hosts: listed, marks: marked, maintenance } = readStore(directory, HOSTS).value ?? EMPTY;
+  return { hosts: listed, marks: marked, maintenance };
 }
 
 /**
  * Saves `next`. `known`: the settings that this app has loaded or saved last. Where the file differs from them, another running
  * app has changed it, and its changes stay. Throws a sentence, and leaves the file as it was.
  */
-export function saveSettings(directory: string, next: Saved, known: Saved): void {
-  const path = join(directory, FILE);
-  saving(path, () => {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    oneAtATime(path, () => {
-      const found = read(path);
-      if (found !== null && 'kind' in found) putAside(path, found);
-      const saved = found === null || 'kind' in found ? next : merged(found, known, next);
-      replaceFile(path, textOf({ version: VERSION, ...saved }), 0o600);
-    });
-  });
-}
+export const saveSettings = (directory: string, next: Saved, known: Saved): void =>
+  updateStore(directory, HOSTS, ({ fault, value }) => ({
+    version: VERSION,
+    // What a damaged file lacks was not removed by another app.
+    ...(value === null ? next : merged(value, fault === null ? known : EMPTY, next)),
+  }));
 
-const textOf = (contents: object): string => `${JSON.stringify(contents, null, 2)}\n`;
-
-/**
- * Replaces a file of the settings directory, for its owner only. Throws a sentence, and then the file is as it was. `contents` is
- * called when no other app writes the file.
- */
-export function writeSettings(directory: string, name: string, contents: () => object): void {
-  const path = join(directory, name);
-  saving(path, () => {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    oneAtATime(path, () => replaceFile(path, textOf(contents()), 0o600));
-  });
-}
+export const TRAY: Store<{ readonly stays: boolean }> = {
+  name: 'tray.json',
+  loss: 'The app no longer stays in the tray, so it gives no alerts after you close its window.',
+  decode: decodeJson(z.object({ stays: z.boolean() })),
+};
 
 /** The user's choice that the app stays in the tray. It has a file of its own, which an older release leaves alone. */
 export class TraySetting {
   readonly #directory: string;
-  #stays = false;
+  #stays: boolean;
 
   constructor(directory: string) {
     this.#directory = directory;
-    try {
-      const text = readFileOrNull(join(directory, 'tray.json'))?.toString('utf8') ?? '{"stays":false}';
-      this.#stays = z.object({ stays: z.boolean() }).parse(JSON.parse(text)).stays;
-    } catch {
-      // With a damaged file the app ends with its window, as at the first start.
-    }
+    this.#stays = readStore(directory, TRAY).value?.stays ?? false;
   }
 
   get stays(): boolean {
@@ -195,7 +88,7 @@ export class TraySetting {
 
   /** Throws a sentence, and then nothing has changed. */
   set(stays: boolean): void {
-    writeSettings(this.#directory, 'tray.json', () => ({ stays }));
+    updateStore(this.#directory, TRAY, () => ({ stays }));
     this.#stays = stays;
   }
 }

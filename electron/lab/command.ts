@@ -131,7 +131,7 @@ function checkNames(command: CommandName, names: readonly string[], rest: readon
 
 function count(option: string, text: string, least: number, most: number): number {
   const value = Number(text);
-  if (Number.isInteger(value) && value >= least && value <= most && text.trim() !== '') return value;
+  if (/^\d+$/.test(text) && value >= least && value <= most) return value;
   throw new UsageError(`${option} must be a number from ${least} to ${most}.`);
 }
 

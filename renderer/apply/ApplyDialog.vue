@@ -48,6 +48,7 @@ const planning = useCall();
 const starting = useCall();
 const disarmHa = ref(false);
 const raiseTimers = ref(true);
+const allowQuorumLoss = ref(false);
 /** The config_version that can be added to a file without one. */
 const offeredVersion = ref<number | null>(null);
 const addsVersion = ref(false);
@@ -56,6 +57,7 @@ const within = ref<'30' | '60' | '120' | '300'>('60');
 function look(): void {
   void planning.runLatest(async () => {
     plan.value = null;
+    allowQuorumLoss.value = false;
     const wanted =
       addsVersion.value && offeredVersion.value !== null ? setConfigVersion(text, offeredVersion.value) : text;
     const planned = await backend.planConf(cluster.id, wanted, digest);
@@ -87,7 +89,8 @@ const request = computed((): ApplyConfRequest | null => {
   const { baseDigest, method, text: planned, version } = plan.value;
   const confirmWithinMs = Number(within.value) * 1000;
   const timers = plan.value.timers === undefined ? {} : { raiseTimers: raiseTimers.value };
-  return { text: planned, baseDigest, method, version, confirmWithinMs, disarmHa: disarmHa.value, ...timers };
+  const choices = { disarmHa: disarmHa.value, ...timers, ...(allowQuorumLoss.value && { allowQuorumLoss: true }) };
+  return { text: planned, baseDigest, method, version, confirmWithinMs, ...choices };
 });
 
 function go(): void {
@@ -105,13 +108,19 @@ const refusal = computed(() => {
   return ha === null || (ha.canDisarm && disarmHa.value) ? null : (ha.refusalWhileArmed ?? null);
 });
 
+const isRefused = computed(
+  () => refusal.value !== null || (plan.value?.quorumLoss !== undefined && !allowQuorumLoss.value),
+);
+
 const describeHa = ({ advice, sentence, warningWhileDisarmed }: NonNullable<ConfPlan['ha']>): string =>
   [sentence, advice ?? [], (disarmHa.value && warningWhileDisarmed) || []].flat().join(' ');
 
 const describeChange = ({
+  changes,
   ha,
   method,
   nodes,
+  quorumLoss,
   repeats = [],
   text: after,
   timers,
@@ -125,6 +134,8 @@ const describeChange = ({
     method,
     nodes,
     warnings: [
+      ...(quorumLoss === undefined ? [] : [quorumLoss]),
+      ...changes.flatMap(({ sentence, series }) => (series === 'authkey' ? sentence : [])),
       ...(ha === null ? [] : [describeHa(ha)]),
       ...warnings.filter((text) => !repeats.some(({ rules, warning }) => warning === text && rules.length > 0)),
       ...(timers?.manual ?? []),
@@ -158,6 +169,16 @@ const title = computed(() =>
         <template #action><Button size="s" @click="look()">Try again</Button></template>
       </Banner>
       <Banner v-if="refusal !== null" tone="bad" data-testid="refused-while-armed">{{ refusal }}</Banner>
+      <Banner v-if="plan?.quorumLoss !== undefined" tone="bad" data-testid="quorum-loss">
+        <div class="stack-1">
+          <p>{{ plan.quorumLoss }} Open the blocked path, or correct the file.</p>
+          <label class="row-2">
+            <input v-model="allowQuorumLoss" type="checkbox" data-testid="allow-quorum-loss" />
+            Test the rollback: accept the outage until the nodes roll back
+          </label>
+        </div>
+        <template #action><Button size="s" @click="look()">Test again</Button></template>
+      </Banner>
       <PlanView
         v-if="shownPlan !== null"
         v-model:disarm-ha="disarmHa"
@@ -172,7 +193,7 @@ const title = computed(() =>
         /></template>
       </PlanView>
       <VersionOffer v-if="offeredVersion !== null" v-model="addsVersion" :version="offeredVersion" />
-      <ApplyCommands v-if="request !== null && refusal === null" :cluster-id="cluster.id" :request="request" />
+      <ApplyCommands v-if="request !== null && !isRefused" :cluster-id="cluster.id" :request="request" />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
         Nothing was changed. {{ starting.error.value }}
       </Banner>
@@ -181,13 +202,13 @@ const title = computed(() =>
       <TrialTime v-model="within" />
       <Button @click="emit('close')">Cancel</Button>
       <Button
-        variant="primary"
-        :disabled="plan === null || refusal !== null || fleet.mark.readOnly"
+        :variant="allowQuorumLoss ? 'danger' : 'primary'"
+        :disabled="plan === null || isRefused || fleet.mark.readOnly"
         :busy="starting.busy.value"
         data-testid="apply-go"
         @click="go()"
       >
-        Apply with automatic rollback
+        {{ allowQuorumLoss ? 'Apply and test the rollback' : 'Apply with automatic rollback' }}
       </Button>
     </template>
   </Dialog>

@@ -25,6 +25,7 @@ export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
   const isKnown = reporter !== undefined && engineState.kind === 'operational';
   return {
     dialect: adopted?.dialect ?? dialectOfEngine(engine),
+    builds: cluster.builds,
     hasTree: capabilities.ackByMajority,
     proxmox: capabilities.proxmoxConfRules,
     pacemaker: capabilities.pacemakerConfRules,

@@ -8,6 +8,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';
 import { whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
+import UndoButton from '../drafts/UndoButton.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
 import { onOfferedConf } from '../routing/set-aside-link.ts';
 import { canRepair, offerRepair, openRepair } from '../stores/repair-offer.ts';
@@ -105,13 +106,13 @@ const { importFile, importText } = useClusterFiles({
     whyNotApply: whyNotApply.value,
   }),
   review: draft.openReview,
-  setText: (imported) => (text.value = imported),
+  replace: (imported, action) => send({ kind: 'replaced', text: imported, action }),
 });
 
 /** Loads an old version into the editor. */
 async function loadVersion(old: string): Promise<void> {
   showHistory.value = false;
-  if (await importText(old)) await editor.value?.show('compare');
+  if (await importText(old, 'restore')) await editor.value?.show('compare');
 }
 
 onOfferedConf(loadVersion, () => opened.value !== null && editor.value !== null);
@@ -149,6 +150,7 @@ watch(
         @click="showHistory = true"
         >History</Button
       >
+      <UndoButton v-if="store.undoable !== null" :action="store.undoable" @click="send({ kind: 'undone' })" />
       <Button variant="ghost" :icon="RotateCcw" :disabled="!changed" @click="send({ kind: 'discarded' })"
         >Discard changes</Button
       >
@@ -234,6 +236,7 @@ watch(
         :cluster="cluster"
         :machines="machines"
         :version="versionStep"
+        @undo="send({ kind: 'undone' })"
       >
         <template #compare><ComparePane :opened="opened" :edit="differs ? raised.text : null" /></template>
         <template #procedures>

@@ -56,6 +56,8 @@ const {
 }>();
 const text = defineModel<string>({ required: true });
 const profile = defineModel<ProfileId | ''>('profile', { required: true });
+/** `undo`: Ctrl+Z was pressed, and the editor has no earlier text. */
+const emit = defineEmits<{ undo: [] }>();
 defineSlots<{
   compare(): unknown;
   procedures(): unknown;
@@ -207,10 +209,22 @@ function press(event: KeyboardEvent): void {
   } else return;
   event.preventDefault();
 }
+
+/** It runs before Monaco, which keeps its keys to itself. */
+function passUndoOn({ altKey, ctrlKey, key, metaKey, shiftKey, target }: KeyboardEvent): void {
+  if (target instanceof HTMLInputElement && target.type === 'search') return;
+  const isUndo = (ctrlKey || metaKey) && !altKey && !shiftKey && key.toLowerCase() === 'z';
+  if (isUndo && editor.value?.undoable.undo === false) emit('undo');
+}
 </script>
 
 <template>
-  <EditorPanes :view="tab" :has-problems-pane="problems.length > 0 || !isBreaking" @keydown="press">
+  <EditorPanes
+    :view="tab"
+    :has-problems-pane="problems.length > 0 || !isBreaking"
+    @keydown.capture="passUndoOn"
+    @keydown="press"
+  >
     <template #source>
       <Tabs v-model="tab" :tabs="tabs" :keep="['edit']" label="View" class="views">
         <template #edit>
@@ -219,6 +233,7 @@ function press(event: KeyboardEvent): void {
             v-model="text"
             :problems="problems"
             :machines="machines"
+            :builds="facts.builds"
             :file-key="fileKey"
             :undo-key="undoKey"
             :list-earlier="listEarlier"

@@ -2,9 +2,10 @@
 import { FileCog, FilePlus, Plus, RotateCcw, Save } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
 import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../agent/core/conf/index.ts';
-import type { Dialect, ReviewFacts } from '../../agent/core/conf/index.ts';
+import type { ReviewFacts } from '../../agent/core/conf/index.ts';
 import type { ProfileId } from '../../agent/core/conf/profiles.ts';
 import { findFatalError } from '../../agent/core/conf/review.ts';
+import UndoButton from '../drafts/UndoButton.vue';
 import DiffPane from '../editor/DiffPane.vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -17,11 +18,12 @@ import { keyCaps } from '../ui/shortcuts.ts';
 import { steady } from '../ui/steady.ts';
 import ConfEditor from './ConfEditor.vue';
 import { useComparison } from './document/comparison.ts';
-import { changedTextOf, isModified, textToSave } from './document/document-state.ts';
+import { canUndoDiscard, changedTextOf, isModified, textToSave } from './document/document-state.ts';
 import type { DocumentEvent, ValidationTarget } from './document/document-state.ts';
 import { runFileCommand } from './document/file-commands.ts';
 import { isSameFormat } from './document/file-format.ts';
 import FileNotices from './document/FileNotices.vue';
+import { readerOf } from './document/validation-target.ts';
 import { useLocalConf } from './local-file.ts';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
@@ -47,6 +49,7 @@ const profile = computed({
 
 const PROGRAMS = {
   corosync3: 'Corosync 3',
+  'corosync3.2': 'Corosync 3.2',
   proxmox: 'Proxmox VE',
   corosync2: 'Corosync 2',
   bundled: 'Ringmaster agent',
@@ -61,7 +64,8 @@ const programs = computed(() => [
   { value: '' as const, text: `${PROGRAMS[detected.value]} (detected)` },
   ...(Object.keys(PROGRAMS) as (keyof typeof PROGRAMS)[]).map((value) => ({ value, text: PROGRAMS[value] })),
 ]);
-const dialect = computed((): Dialect => (program.value === 'proxmox' ? 'corosync3' : program.value));
+const reader = computed(() => readerOf(program.value));
+const dialect = computed(() => reader.value.dialect);
 /** A file with broken syntax, or an empty one, is no basis for a comparison. */
 const running = computed(() => {
   const other = against.value.text;
@@ -70,7 +74,7 @@ const running = computed(() => {
 const toSave = computed(() => (document.value === null ? '' : textToSave(document.value)));
 const facts = steady((): ReviewFacts => ({
   ...(clusterFacts.value ?? {
-    dialect: dialect.value,
+    ...reader.value,
     hasTree: dialect.value === 'bundled',
     proxmox: program.value === 'proxmox',
     isInferred: chosen.value === '',
@@ -118,6 +122,7 @@ watch(
         >Add a host</Button
       >
       <OpenMenu />
+      <UndoButton v-if="canUndoDiscard(document)" @click="send({ kind: 'discard-undone' })" />
       <Button variant="ghost" :icon="RotateCcw" :disabled="!canDiscard" @click="send({ kind: 'discarded' })"
         >Discard changes</Button
       >

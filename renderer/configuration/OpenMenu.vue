@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { Download, FileClock, FileInput, FilePlus, FileSearch, FileText, FolderOpen, Import } from '@lucide/vue';
+import { Download, FileClock, FileInput, FilePlus, FileSearch, FileText, FolderOpen, Import, Undo2 } from '@lucide/vue';
 import { useTemplateRef } from 'vue';
 import { TEMPLATES } from '../../agent/core/conf/index.ts';
 import { isDesktop } from '../connection/local-files.ts';
@@ -47,10 +47,17 @@ function listEntries(): MenuEntry[] {
   const examples = TEMPLATES.map(({ id, title, text }) =>
     item(title, FileText, `template-${id}`, () => local.openText({ name: DEFAULT_NAME, text })),
   );
+  const closed = section(
+    'Closed without saving',
+    local
+      .listClosed()
+      .map(({ id, name }, index) => item(`Reopen ${name}`, Undo2, `reopen-${index}`, () => local.reopen(id))),
+  );
   if (!isCluster)
     return [
       ...openers,
       ...(local.document === null ? [] : [saveAs('Save as…')]),
+      ...closed,
       ...section('Recent', recent),
       ...section('Examples', examples),
     ];
@@ -72,6 +79,7 @@ function listEntries(): MenuEntry[] {
             ),
           ]),
     ]),
+    ...closed,
     ...section('Examples', examples),
   ];
 }

@@ -113,7 +113,7 @@ export const useClusterDraft = defineStore('cluster-draft', () => {
     },
     undo(isRedo: boolean): void {
       const next = travel(trail.value, text.value, isRedo ? 1 : -1);
-      if (next === null) return;
+      if (next === null) return isRedo ? undefined : store.send({ kind: 'undone' });
       trail.value = next;
       text.value = next.texts[next.at] ?? text.value;
     },

@@ -31,7 +31,17 @@ export interface Edits {
   readonly earlier: readonly Edit[];
 }
 
+/** An action that has taken an edit away. */
+interface Loss {
+  readonly action: 'discard' | 'delete' | 'import' | 'restore' | 'merge' | 'edit';
+  readonly edit: Edit;
+  /** The text of the edit that took its place, or null. */
+  readonly left: string | null;
+}
+
 export interface EditState extends Edits {
+  /** The newest first. They last as long as the window. */
+  readonly losses: readonly Loss[];
   /** The last read of the cluster. */
   readonly opened: OpenedConf | null;
   /** The cluster may have changed since the last read began. */
@@ -57,7 +67,11 @@ export type EditEvent =
   /** Another window has changed the stored edits. */
   | { readonly kind: 'stored'; readonly edits: Edits }
   | { readonly kind: 'typed'; readonly text: string }
+  /** The cluster is to get this text, whatever file the edit began from. */
+  | { readonly kind: 'replaced'; readonly text: string; readonly action: 'import' | 'restore' }
   | { readonly kind: 'discarded' }
+  /** Brings back the edit of `findUndoable()`. */
+  | { readonly kind: 'undone' }
   | { readonly kind: 'merged'; readonly winner: Side | null }
   /** `text` is the file of the plan, with its config_version. */
   | { readonly kind: 'apply-started'; readonly text: string }
@@ -66,6 +80,7 @@ export type EditEvent =
 
 export const startState = (edits: Edits): EditState => ({
   ...edits,
+  losses: [],
   opened: null,
   isStale: true,
   readingSinceMs: null,
@@ -167,18 +182,47 @@ function changed(state: EditState, event: EditEvent, nowMs: number): EditState {
       return { ...state, ...event.edits, isStale, hasSeenEdit: state.hasSeenEdit || isNew(edit, state.edit) };
     }
     case 'typed':
+    case 'replaced':
+    case 'undone':
     case 'discarded':
     case 'merged':
     case 'apply-started':
     case 'earlier-taken':
     case 'earlier-deleted': {
       const view = viewOf(state);
-      return view === null ? state : byUser(state, view, event, nowMs);
+      return view === null ? state : recordLoss(state, view, event, byUser(state, view, event, nowMs));
     }
   }
 }
 
 type UserEvent = Exclude<EditEvent, { kind: 'cluster-changed' | 'read-began' | 'read' | 'read-failed' | 'stored' }>;
+
+const MAX_LOSSES = 20;
+
+const editedTextOf = (view: EditView | null): string | null => (view?.isChanged === true ? view.text : null);
+
+/** Null once the user has edited the result, so that an undo never costs a newer edit. */
+export function findUndoable(state: EditState): Loss | null {
+  const [last] = state.losses;
+  return last?.left === editedTextOf(viewOf(state)) ? last : null;
+}
+
+function recordLoss(before: EditState, view: EditView, event: UserEvent, after: EditState): EditState {
+  const record = (action: Loss['action'], edit: Edit | null): EditState => {
+    if (edit === null || after === before) return after;
+    const loss = { action, edit, left: editedTextOf(viewOf(after)) };
+    return { ...after, losses: [loss, ...after.losses].slice(0, MAX_LOSSES) };
+  };
+  const shown = view.isChanged ? before.edit : null;
+  if (event.kind === 'earlier-deleted') return record('delete', view.offered);
+  if (event.kind === 'discarded') return record('discard', shown);
+  if (event.kind === 'merged') return record('merge', shown);
+  if (event.kind === 'replaced') return record(event.action, shown);
+  // The editor keeps the history of typing, until it shows another file.
+  return event.kind === 'typed' && view.isOvertaken && viewOf(after)?.isOvertaken !== true
+    ? record('edit', shown)
+    : after;
+}
 
 function byUser(state: EditState, view: EditView, event: UserEvent, savedMs: number): EditState {
   const { file } = view.opened;
@@ -195,8 +239,18 @@ function byUser(state: EditState, view: EditView, event: UserEvent, savedMs: num
   switch (event.kind) {
     case 'typed':
       return event.text === view.text ? state : { ...kept, edit: editOf(event.text, base) };
+    case 'replaced':
+      return { ...kept, edit: editOf(event.text, view.isOvertaken ? groundOf(state) : base) };
     case 'discarded':
       return { ...kept, edit: null };
+    case 'undone': {
+      const loss = findUndoable(state);
+      if (loss === null) return state;
+      const losses = state.losses.slice(1);
+      return loss.action === 'delete'
+        ? { ...kept, losses, edit: view.offered === edit ? null : edit, earlier: [loss.edit, ...earlier] }
+        : { ...kept, losses, edit: { ...loss.edit, savedMs } };
+    }
     case 'merged': {
       const ground = groundOf(state);
       const merged = view.isOvertaken ? mergeDraft(view.origin, view.text, ground, event.winner) : null;
@@ -205,7 +259,7 @@ function byUser(state: EditState, view: EditView, event: UserEvent, savedMs: num
       return { ...kept, edit: editOf(text, ground) };
     }
     case 'apply-started':
-      return { ...kept, edit: null, applied: editOf(event.text, base), isStale: true };
+      return { ...kept, edit: null, losses: [], applied: editOf(event.text, base), isStale: true };
     case 'earlier-taken':
       if (view.offered === null) return state;
       return {

@@ -8,7 +8,7 @@ import { route } from '../routing/route.ts';
 import { onTreeChanged, useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { openDraft, type ConfDraft } from './draft.ts';
-import { overtakenOf, viewOf, type EditEvent } from './edit-state.ts';
+import { findUndoable, overtakenOf, viewOf, type EditEvent } from './edit-state.ts';
 
 const RETRY_MS = 3_000;
 /** A read asks every node, and Topology is open all day. */
@@ -99,6 +99,8 @@ export const useConfEditor = defineStore('conf-editor', () => {
     send,
     view,
     overtaken,
+    /** The action that the event `undone` would take back, or null. */
+    undoable: computed(() => (state.value && findUndoable(state.value))?.action ?? null),
     /** Merges the draft with the cluster's file once the next join, removal, rename or QDevice change has succeeded. */
     mergeAfterProcedure: (): void =>
       void (earlierOperations.value = fleet.operations

@@ -19,7 +19,7 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
   {
     step: 'rollback',
     title: 'See a rollback',
-    how: 'Give the interfaces mcastport: 6000 and 6001, which are blocked.',
+    how: 'Give the interfaces the blocked mcastport: 6000 and 6001. Apply with Test the rollback.',
     screen: 'configuration',
   },
   { step: 'grow', title: 'Add a node', how: 'Discard any draft, and drag pve4 onto the diagram.', screen: 'topology' },

@@ -1,6 +1,6 @@
 /** The drafts of this browser or desktop, as a store that the screens and the sidebar follow. */
 import { defineStore } from 'pinia';
-import { computed, shallowRef, watch } from 'vue';
+import { computed, shallowReactive, shallowRef, watch } from 'vue';
 import { demoRunOf, isTemporary } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { CONF_DRAFTS, openDrafts, type Stored, type Draft, type DraftText } from './drafts.ts';
@@ -48,6 +48,8 @@ export const useDrafts = defineStore('drafts', () => {
     },
     { immediate: true, flush: 'post' },
   );
+  /** By their keys, the last one last. They are never stored, and so last as long as the window. */
+  const discarded = shallowReactive(new Map<string, readonly Draft[]>());
   // A draft that cannot be stored is lost with the page.
   window.addEventListener('beforeunload', (event) => {
     if (drafts.hasUnstored()) event.preventDefault();
@@ -78,6 +80,19 @@ export const useDrafts = defineStore('drafts', () => {
       const isStored = drafts.save(key, draft);
       stored.value = drafts.list();
       return isStored;
+    },
+    /** Removes a draft, and keeps it for `takeDiscarded`. */
+    discard: (key: string): void => {
+      const draft = drafts.load(key);
+      if (draft !== null) discarded.set(key, [...(discarded.get(key) ?? []), draft]);
+      drafts.remove(key);
+      stored.value = drafts.list();
+    },
+    hasDiscarded: (key: string): boolean => (discarded.get(key)?.length ?? 0) > 0,
+    takeDiscarded: (key: string): Draft | null => {
+      const all = discarded.get(key) ?? [];
+      discarded.set(key, all.slice(0, -1));
+      return all.at(-1) ?? null;
     },
     remove: (key: string): void => {
       drafts.remove(key);

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
-import type { Diagnostic, Machine } from '../../agent/core/conf/index.ts';
+import type { Builds, Diagnostic, Machine } from '../../agent/core/conf/index.ts';
 import { editsBetween } from '../../agent/core/conf/line-changes.ts';
 import { copyAddress } from '../ui/copy-address.ts';
 import type { Target } from '../routing/route.ts';
@@ -32,6 +32,7 @@ const {
   readOnly = null,
   companion = '',
   machines = [],
+  builds = [],
   origin = null,
   notes = [],
   litBlocks = [],
@@ -54,6 +55,8 @@ const {
   companion?: string;
   /** The machines whose addresses and names are offered. */
   machines?: readonly Machine[];
+  /** The builds of Corosync whose defaults and values the help shows. */
+  builds?: Builds | undefined;
   /** The gutter marks the lines that differ from this text. */
   origin?: string | null;
   notes?: readonly LineNote[];
@@ -83,7 +86,7 @@ const toOperation = (edit: ReturnType<typeof editsBetween>[number]) => ({ range:
 
 function show(): void {
   if (model === null) return;
-  openTexts.set(model, { problems, companion, machines });
+  openTexts.set(model, { problems, companion, machines, builds });
   monaco.editor.setModelMarkers(model, 'problems', markersOf(problems, name));
 }
 
@@ -207,7 +210,7 @@ onBeforeUnmount(() => {
 });
 
 watch(
-  () => [problems, companion, machines],
+  () => [problems, companion, machines, builds],
   () => show(),
 );
 watch(

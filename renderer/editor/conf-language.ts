@@ -28,7 +28,8 @@ export function registerLanguage(monaco: typeof Monaco, id: string): void {
     },
   });
   registerHelp(monaco, id, [':', ' '], {
-    completions: (text, line, column, _companion, machines) => completions(text, line, column, machines),
+    completions: (text, line, column, _companion, machines, builds) =>
+      completions(text, line, column, machines, builds),
     hover,
     outline,
   });

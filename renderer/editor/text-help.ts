@@ -1,6 +1,6 @@
 /** Gives the editor its aids for each language: completion, hover texts, outline, problems and quick fixes. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
-import type { Completion, Diagnostic, Hover, Machine, OutlineItem } from '../../agent/core/conf/index.ts';
+import type { Builds, Completion, Diagnostic, Hover, Machine, OutlineItem } from '../../agent/core/conf/index.ts';
 
 /** `companion`: another file, whose names this one uses; '' when there is none. */
 export interface TextHelp {
@@ -10,15 +10,21 @@ export interface TextHelp {
     column: number,
     companion: string,
     machines: readonly Machine[],
+    builds: Builds,
   ): readonly Completion[];
-  hover(text: string, line: number, column: number): Hover | null;
+  hover(text: string, line: number, column: number, builds: Builds): Hover | null;
   outline(text: string): readonly OutlineItem[];
 }
 
 /** The context of each open text. */
 export const openTexts = new WeakMap<
   Monaco.editor.ITextModel,
-  { readonly problems: readonly Diagnostic[]; readonly companion: string; readonly machines: readonly Machine[] }
+  {
+    readonly problems: readonly Diagnostic[];
+    readonly companion: string;
+    readonly machines: readonly Machine[];
+    readonly builds: Builds;
+  }
 >();
 
 /** A longer text does not fit beside the label. */
@@ -40,9 +46,9 @@ export function registerHelp(
         endLineNumber: lineNumber,
         endColumn: column,
       };
-      const { companion = '', machines = [] } = openTexts.get(model) ?? {};
+      const { builds = [], companion = '', machines = [] } = openTexts.get(model) ?? {};
       return {
-        suggestions: completions(model.getValue(), lineNumber, column, companion, machines).map(
+        suggestions: completions(model.getValue(), lineNumber, column, companion, machines, builds).map(
           ({ label, detail, insert, isSnippet, from }, index) => ({
             label,
             ...(detail.length > MAX_INLINE_DETAIL ? { documentation: detail } : { detail }),
@@ -70,7 +76,7 @@ export function registerHelp(
   });
   monaco.languages.registerHoverProvider(id, {
     provideHover: (model, { lineNumber, column }) => {
-      const found = hover(model.getValue(), lineNumber, column);
+      const found = hover(model.getValue(), lineNumber, column, openTexts.get(model)?.builds ?? []);
       if (found === null) return null;
       return { contents: [{ value: `**${found.title}**` }, { value: found.body }], range: rangeOf(found.range) };
     },

@@ -4,11 +4,13 @@ import { computed, defineAsyncComponent, ref, useTemplateRef, watch } from 'vue'
 import { isSecretPath } from '../../agent/core/secret-path.ts';
 import type { TreeEntry } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
+import UndoButton from '../drafts/UndoButton.vue';
 import { goTo, type Target } from '../routing/route.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import IconButton from '../ui/IconButton.vue';
 import Loading from '../ui/Loading.vue';
@@ -20,9 +22,10 @@ import ConflictDialog from './ConflictDialog.vue';
 import { modeWords } from '../connection/decode.ts';
 import { languageOf } from '../editor/file-languages.ts';
 import { isFirewallFile, ownerOfFile } from '../words/firewall-words.ts';
+import { findFileErrors } from './file-errors.ts';
 import { useOpenFile, type FilePlace } from './open-file.ts';
 
-const { place, entry, writer, change, readOnly, keepsHistory, entries } = defineProps<{
+const { place, entry, writer, change, readOnly, onProxmox, entries } = defineProps<{
   place: FilePlace;
   /** Its directory entry; null until that is loaded, and when there is none. */
   entry: TreeEntry | null;
@@ -32,7 +35,8 @@ const { place, entry, writer, change, readOnly, keepsHistory, entries } = define
   change: number;
   /** Why it cannot be changed now; null when it can. */
   readOnly: string | null;
-  keepsHistory: boolean;
+  /** Proxmox VE reads the file, and keeps no history of it. */
+  onProxmox: boolean;
   /** Its menu. */
   entries: readonly MenuEntry[];
 }>();
@@ -47,6 +51,8 @@ const EditorPane = defineAsyncComponent({
 const toasts = useToasts();
 const revealed = ref(false);
 const comparing = ref(false);
+/** The errors that the user is asked about before a save. */
+const errors = ref<readonly string[]>([]);
 const saving = useCall();
 const pane = useTemplateRef<{ focus(): void }>('pane');
 
@@ -75,6 +81,7 @@ watch(
   () => {
     revealed.value = false;
     comparing.value = false;
+    errors.value = [];
     saving.error.value = null;
   },
   { flush: 'sync' },
@@ -85,7 +92,8 @@ watch(
   { immediate: true },
 );
 
-async function save(): Promise<void> {
+async function save(acceptsErrors = false): Promise<void> {
+  errors.value = [];
   if (!changed.value || readOnly !== null) return;
   if (overtaken.value) {
     comparing.value = true;
@@ -94,6 +102,10 @@ async function save(): Promise<void> {
   const saved = name.value;
   const path = place.path;
   await saving.run(async () => {
+    const found = acceptsErrors ? [] : await findFileErrors(place.hostId, path, text.value, onProxmox);
+    if (path !== place.path) return;
+    errors.value = found;
+    if (found.length > 0) return;
     const refusal = await file.save();
     if (refusal !== null) throw new Error(refusal);
     if (overtaken.value) comparing.value = true;
@@ -125,6 +137,7 @@ function end(how: 'keep' | 'discard'): void {
         </p>
       </div>
       <Badge v-if="readOnly !== null && !isLink" tone="quiet" data-testid="file-read-only">Read-only</Badge>
+      <UndoButton v-if="file.canUndoDiscard.value" @click="file.undoDiscard()" />
       <template v-if="changed">
         <Button variant="ghost" data-testid="file-discard" @click="file.discard()">Discard changes</Button>
         <Button
@@ -192,8 +205,8 @@ function end(how: 'keep' | 'discard'): void {
       </EmptyState>
       <Loading v-else-if="present === null" />
       <EmptyState v-else-if="isMissing" :icon="FileX" title="This file does not exist">
-        {{ keepsHistory ? 'If it was deleted, the history may have its last version.' : NO_HISTORY.proxmox }}
-        <template v-if="keepsHistory" #action>
+        {{ onProxmox ? NO_HISTORY.proxmox : 'If it was deleted, the history may have its last version.' }}
+        <template v-if="!onProxmox" #action>
           <Button :icon="History" @click="emit('history')">Show history</Button>
         </template>
       </EmptyState>
@@ -214,6 +227,20 @@ function end(how: 'keep' | 'discard'): void {
         <pre class="dump" tabindex="0">{{ present.contents.dump }}</pre>
       </template>
     </div>
+    <Dialog
+      v-if="errors.length > 0"
+      :title="`Save ${name} with errors?`"
+      data-testid="file-errors"
+      @close="errors = []"
+    >
+      <div class="stack-2">
+        <p v-for="error in errors" :key="error" class="breaks">{{ error }}</p>
+      </div>
+      <template #actions>
+        <Button @click="errors = []">Cancel</Button>
+        <Button variant="danger" @click="save(true)">Save anyway</Button>
+      </template>
+    </Dialog>
     <ConflictDialog
       v-if="comparing && present !== null"
       :name="name"

@@ -215,7 +215,10 @@ function refresh(path: string): void {
 function moveDrafts(from: string, to: string): void {
   for (const { key, cluster: of, path, text, baseDigest } of drafts.all) {
     if (of !== owner.value || (path !== from && !path.startsWith(`${from}/`))) continue;
-    drafts.save(draftKey(of, to + path.slice(from.length)), { text, baseDigest });
+    const moved = draftKey(of, to + path.slice(from.length));
+    // A deleted file of that name may have left a draft.
+    drafts.discard(moved);
+    drafts.save(moved, { text, baseDigest });
     drafts.remove(key);
   }
 }
@@ -348,7 +351,7 @@ const nameOf = (writer: number | undefined): string | null =>
             :writer="nameOf(node?.entry.writer)"
             :change="change"
             :read-only="fileReadOnly"
-            :keeps-history="!isOverSsh"
+            :on-proxmox="isOverSsh"
             :entries="node === null ? [] : entriesOf(node)"
             @follow="follow"
             @saved="files.changed"
@@ -382,7 +385,7 @@ const nameOf = (writer: number | undefined): string | null =>
         :host-id="hostId"
         :folder="dialog.path"
         :files="dialog.files"
-        :keeps-history="!isOverSsh"
+        :on-proxmox="isOverSsh"
         @close="dialog = null"
         @done="refresh"
       />

@@ -8,15 +8,16 @@ import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
 import { bytes as bytesWords, count } from '../words/time.ts';
 import { base64Of, bytesOf, digestOf } from '../connection/decode.ts';
+import { findFileErrors } from './file-errors.ts';
 import { entryAt } from './listings.ts';
 import { errnoWords, MAX_FILE_SIZE } from '../words/file-words.ts';
 
 /** Shows which files an upload adds and which it replaces, before it does so. */
-const { hostId, folder, files, keepsHistory } = defineProps<{
+const { hostId, folder, files, onProxmox } = defineProps<{
   hostId: string;
   folder: string;
   files: readonly File[];
-  keepsHistory: boolean;
+  onProxmox: boolean;
 }>();
 const emit = defineEmits<{ close: []; done: [path: string] }>();
 
@@ -27,6 +28,7 @@ interface Upload {
   readonly seen: string | null;
   /** Why it cannot be uploaded; null when it can. */
   readonly fault: string | null;
+  readonly errors?: readonly string[];
 }
 
 const uploads = shallowRef<readonly Upload[] | null>(null);
@@ -43,9 +45,9 @@ void looking.run(async () => {
       if (path === 'corosync.conf')
         return { ...upload, fault: 'Open corosync.conf on the Configuration page instead.' };
       if (file.size > MAX_FILE_SIZE) return { ...upload, fault: errnoWords('EFBIG') };
-      if (present === null) return { ...upload, fault: null };
-      if (present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
-      return { ...upload, seen: await digestOf(bytesOf(await backend.readFile(hostId, path))), fault: null };
+      if (present !== null && present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
+      const seen = present === null ? null : await digestOf(bytesOf(await backend.readFile(hostId, path)));
+      return { ...upload, seen, fault: null, errors: await findFileErrors(hostId, path, await file.text(), onProxmox) };
     }),
   );
 });
@@ -76,15 +78,16 @@ const send = (): Promise<boolean> =>
     <Banner v-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
     <Loading v-else-if="uploads === null" />
     <ul v-else class="stack-2">
-      <li v-for="{ file, seen, fault } in uploads" :key="file.name" class="upload">
+      <li v-for="{ file, seen, fault, errors } in uploads" :key="file.name" class="upload">
         <span class="mono truncate">{{ file.name }}</span>
         <span class="muted">{{ bytesWords(file.size) }}</span>
         <span v-if="fault !== null" class="fault">{{ fault }}</span>
         <span v-else-if="seen !== null" class="replaces">{{
-          keepsHistory
+          !onProxmox
             ? 'Replaces the existing file, which is kept in the history.'
             : 'Replaces the existing file. Proxmox VE keeps no history, so download the file first if you need it.'
         }}</span>
+        <span v-for="error in errors" :key="error" class="fault">{{ error }}</span>
       </li>
     </ul>
     <Banner v-if="sending.error.value !== null" tone="bad" class="error">{{ sending.error.value }}</Banner>
@@ -97,7 +100,7 @@ const send = (): Promise<boolean> =>
         data-testid="file-upload-ok"
         @click="send()"
       >
-        Upload
+        {{ good.some(({ errors = [] }) => errors.length > 0) ? 'Upload anyway' : 'Upload' }}
       </Button>
     </template>
   </Dialog>

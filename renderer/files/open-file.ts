@@ -42,6 +42,9 @@ export interface OpenFile {
   /** Resolves to a sentence when nothing was written, and to null when all is well or the file was overtaken. */
   save(): Promise<string | null>;
   discard(): void;
+  readonly canUndoDiscard: ComputedRef<boolean>;
+  /** The edit returns as one of the version that it began from. */
+  undoDiscard(): void;
   /** Continues the edit from the file as it is now: saving then replaces that. */
   keepEdit(): void;
 }
@@ -159,7 +162,15 @@ export function useOpenFile(place: () => FilePlace, isReadable: () => boolean): 
       }
       return null;
     },
-    discard: () => keep(null),
+    discard: () => {
+      edit.value = null;
+      drafts.discard(key());
+    },
+    canUndoDiscard: computed(() => edit.value === null && present.value !== null && drafts.hasDiscarded(key())),
+    undoDiscard: () => {
+      const draft = drafts.takeDiscarded(key());
+      if (draft !== null) keep(editOf(draft));
+    },
     keepEdit: () => {
       if (edit.value !== null) keep({ ...edit.value, seen: present.value?.digest ?? null });
     },

@@ -6,7 +6,7 @@ import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { aboutMacro, nameOf } from '../words/firewall-words.ts';
-import { isPort, ruleLine, type NewRule } from './edit-text.ts';
+import { findFieldError, isPort, ruleLine, type NewRule } from './edit-text.ts';
 
 /** A rule in words, which becomes a line of the file. */
 const { cluster, disabled } = defineProps<{
@@ -55,7 +55,8 @@ const names = computed(() => {
 /** Shown once somebody has tried to add it. */
 const tried = ref(false);
 const mistake = computed(() => {
-  if (isPort(rule.service) && rule.ports.trim() === '') return 'Enter one or more ports, such as 443 or 80, 443.';
+  const ofFields = findFieldError(rule);
+  if (ofFields !== null) return ofFields;
   // A group is read with the names of the cluster, and has no rule before it that decides.
   const alone = `[group new]\n${line.value}`;
   const found = diagnoseFirewall(`${alone}\n${cluster}`, { file: 'cluster.fw', cluster: '' });

@@ -10,6 +10,7 @@ import {
   kindOfFile as kindOf,
 } from '../../agent/core/firewall/conf/index.ts';
 import type { ClusterView, FirewallState } from '../../electron/host/api.ts';
+import UndoButton from '../drafts/UndoButton.vue';
 import DiffPane from '../editor/DiffPane.vue';
 import EditorPane from '../editor/EditorPane.vue';
 import EditorLayout from '../editor/EditorLayout.vue';
@@ -317,6 +318,7 @@ function compareTheirs(): void {
         <span class="muted">Rules for</span>
         <SelectInput v-model="shownNode" :options="places" data-testid="firewall-file" />
       </label>
+      <UndoButton v-if="file.canUndoDiscard.value && !isApplying" @click="file.undoDiscard()" />
       <Button
         variant="ghost"
         :icon="RotateCcw"

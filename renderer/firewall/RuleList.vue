@@ -91,7 +91,7 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
     { kind: 'line' },
     {
       kind: 'item',
-      text: 'Remove',
+      text: text.value.split('\n')[rule.line - 1]?.includes('#') === true ? 'Remove with its comment' : 'Remove',
       icon: Trash2,
       danger: true,
       disabled,

@@ -82,10 +82,18 @@ export function ruleLine({ action, direction, peer, ports, service }: NewRule): 
   const what = service === '' || isPort(service) ? action : `${service}(${action})`;
   return [
     `${direction} ${what}`,
-    ...(isPort(service) ? [`-p ${service} -dport ${withoutSpaces(ports)}`] : []),
-    ...(peer.trim() === '' ? [] : [`${direction === 'IN' ? '-source' : '-dest'} ${withoutSpaces(peer)}`]),
+    ...(isPort(service) ? [`-p ${service} -dport ${closeUp(ports)}`] : []),
+    ...(peer.trim() === '' ? [] : [`${direction === 'IN' ? '-source' : '-dest'} ${closeUp(peer)}`]),
   ].join(' ');
 }
 
-/** People write `80, 443`. */
-const withoutSpaces = (list: string): string => list.replaceAll(/\s+/g, '');
+/** People write `80, 443`. Any other blank stays, because `22 80` is not port 2280. */
+const closeUp = (list: string): string => list.trim().replaceAll(/\s*,\s*/g, ',');
+
+/** Why the fields cannot be put into a line, or null. A blank would begin another option there, and `#` a comment. */
+export function findFieldError({ peer, ports, service }: NewRule): string | null {
+  const isWord = (typed: string): boolean => !/[\s#]/.test(closeUp(typed));
+  if (isPort(service) && (ports.trim() === '' || !isWord(ports)))
+    return 'Enter one or more ports, separated by commas, such as 443 or 80, 443. A range is written as 5000:5010.';
+  return isWord(peer) ? null : 'Enter one address or name, or several addresses separated by commas.';
+}

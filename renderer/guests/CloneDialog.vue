@@ -48,7 +48,8 @@ const clone = (): Promise<void> =>
     <label v-if="canLink" class="row-2"><Switch v-model="full" />Full clone</label>
     <p class="muted">
       <template v-if="full">
-        The clone receives a copy of each disk and new MAC addresses. It is not started automatically.
+        The clone receives a copy of each disk and new MAC addresses, but keeps any static IP address. It is not started
+        automatically.
       </template>
       <template v-else>
         A linked clone stores only its differences from the template, and depends on it. It is not started

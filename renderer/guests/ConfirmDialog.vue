@@ -6,20 +6,26 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { destructionOf } from './destruction.ts';
-import { formatGuestNames } from '../words/guest-facts.ts';
+import { useGuestsAt } from './host-guests.ts';
+import { formatGuestNames, listAddressConflicts } from '../words/guest-facts.ts';
 import { useRequest } from './request.ts';
 
-/** Asks before guests end, reboot, or are destroyed. */
+/** Asks before guests end, reboot, are destroyed, or start with an address that is in use. */
 const { change, clusterId, guests } = defineProps<{
   clusterId: string;
   guests: readonly GuestView[];
-  change: 'shut-down' | 'reboot' | 'stop' | 'destroy';
+  change: 'start' | 'shut-down' | 'reboot' | 'stop' | 'destroy';
 }>();
 const emit = defineEmits<{ close: [] }>();
 const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 
 const names = formatGuestNames(guests, 8);
 const words = {
+  start: {
+    title: `Start ${names}?`,
+    why: `${listAddressConflicts(guests, useGuestsAt(clusterId).value).join(' ')} Both guests can become unreachable. Change the address first, unless they are on separate networks.`,
+    verb: 'Start anyway',
+  },
   'shut-down': {
     title: `Shut down ${names}?`,
     why: 'The guest OS is asked to shut down, with a timeout of three minutes.',

@@ -8,7 +8,7 @@ import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import { bytes, shortDate } from '../words/time.ts';
-import { nameOf } from '../words/guest-facts.ts';
+import { nameOf, runs } from '../words/guest-facts.ts';
 import { useGuestsAt } from './host-guests.ts';
 import { fileOf, volumesOf } from './images.ts';
 import { useMaterial } from './material.ts';
@@ -24,10 +24,11 @@ const { faults, found } = useMaterial(clusterId, rooms);
 
 const backups = computed(() => volumesOf(found.value ?? [], ['backup']));
 /** vzdump-qemu-100-2026_12_24-18_30_00.tar.zst is a backup of guest 100. */
+const vmidIn = (file: string): number => Number(/(?:^|\/)vzdump-[a-z]+-([0-9]+)-[^/]*$/.exec(file)?.[1] ?? Number.NaN);
+const findOriginal = (file: string) => guests.value.find(({ vmid }) => vmid === vmidIn(file));
 function guestIn(file: string): string {
-  const vmid = Number(/^vzdump-[a-z]+-([0-9]+)-/.exec(file)?.[1] ?? Number.NaN);
-  const known = guests.value.find((one) => one.vmid === vmid);
-  return known === undefined ? (Number.isNaN(vmid) ? file : `Guest ${vmid}`) : nameOf(known);
+  const known = findOriginal(file);
+  return known === undefined ? (Number.isNaN(vmidIn(file)) ? file : `Guest ${vmidIn(file)}`) : nameOf(known);
 }
 const archives = computed(() =>
   backups.value.map((one) => ({
@@ -47,6 +48,13 @@ watchEffect(() => {
 });
 const unique = ref(true);
 const start = ref(false);
+const warning = computed(() => {
+  const original = findOriginal(archive.value);
+  if (original === undefined || original.isTemplate) return null;
+  const shared = unique.value ? 'name and any static IP address' : 'name, MAC addresses and any static IP address';
+  const state = runs(original) ? 'is running' : 'still exists';
+  return `${nameOf(original)} ${state}. The restored copy gets the same ${shared}. Change them before you run both guests.`;
+});
 const restore = (): Promise<boolean> =>
   send({
     kind: 'restore',
@@ -71,11 +79,9 @@ const restore = (): Promise<boolean> =>
         <Field v-slot="{ id }" label="Node">
           <SelectInput :id="id" v-model="node" :options="nodes" />
         </Field>
-        <div>
-          <label class="switch"><Switch v-model="unique" />Generate new MAC addresses</label>
-          <p class="muted">Select this if the original guest is still running.</p>
-        </div>
+        <label class="switch"><Switch v-model="unique" />Generate new MAC addresses</label>
         <label class="switch"><Switch v-model="start" />Start after restore</label>
+        <Banner v-if="warning !== null" tone="warn" data-testid="restore-warning">{{ warning }}</Banner>
       </template>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>

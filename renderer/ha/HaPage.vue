@@ -22,7 +22,7 @@ import Name from '../ui/Name.vue';
 import NameWithState from '../ui/NameWithState.vue';
 import { count, momentWords } from '../words/time.ts';
 import { useHaState } from './ha-state.ts';
-import { FENCING_EFFECTS, haVerdict, listSwitchedOff } from './ha-verdict.ts';
+import { FENCING_EFFECTS, haVerdict, listSwitchedOff, markUnmonitored } from './ha-verdict.ts';
 import { hasError, isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
@@ -40,7 +40,7 @@ const nameOfId = (id: string): string => {
   return resource === undefined ? id : titleOf(resource, guests.guests ?? []);
 };
 const rows = computed(() =>
-  worstFirst(state.value?.resources ?? []).map((one) => ({
+  worstFirst(markUnmonitored(state.value?.resources ?? [], cluster.health.checks)).map((one) => ({
     resource: one,
     title: titleOf(one, guests.guests ?? []),
     ...resourceWords(one),
@@ -147,6 +147,7 @@ const FENCING_NAMES = { none: 'None', watchdog: 'Watchdogs', devices: 'Fence dev
 
 const RESET_WORDS = {
   done: (node: string, when: string) => `${node} was fenced ${when}`,
+  confirmed: (node: string, when: string) => `${node} was confirmed as off ${when}`,
   failed: (node: string, when: string) => `${node} could not be fenced ${when}`,
   running: (node: string) => `${node} is being fenced`,
 };
@@ -261,7 +262,12 @@ const RESET_WORDS = {
           <span class="bad">is stopped</span>
         </p>
         <p v-for="reset in state.fencing.resets.slice(0, 5)" :key="`${reset.node} ${reset.atMs}`">
-          {{ RESET_WORDS[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}
+          {{
+            RESET_WORDS[reset.isConfirmation ? 'confirmed' : reset.state](
+              reset.node,
+              reset.atMs === null ? '' : momentWords(reset.atMs),
+            )
+          }}
         </p>
         <div v-if="state.canChange">
           <Button size="s" data-testid="ha-change-fencing" @click="open('fencing')">Set up fencing…</Button>

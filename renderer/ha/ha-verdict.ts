@@ -1,7 +1,7 @@
 /** Says in one sentence whether HA protects what it manages. Pure. */
-import type { Check } from '../../agent/core/health/checks/answers.ts';
+import { listUnmonitored, type Check } from '../../agent/core/health/checks/answers.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
-import type { HaView } from '../../electron/host/api.ts';
+import type { HaView, ShownResource } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';
 
@@ -20,6 +20,16 @@ export const listSwitchedOff = (checks: readonly Check[]): string[] =>
   (checks.find(({ id }) => id === 'workloads')?.results ?? []).flatMap(({ answer, subjects }) =>
     answer === 'off' ? subjects : [],
   );
+
+/** Pacemaker shows a resource as running until a monitor finds otherwise. */
+export function markUnmonitored(resources: readonly ShownResource[], checks: readonly Check[]): ShownResource[] {
+  const ids = new Set(listUnmonitored(checks));
+  return resources.map((resource) =>
+    resource.state === 'running' && (ids.has(resource.id) || ids.has(resource.name))
+      ? { ...resource, doubt: 'unknown', note: 'last known as running' }
+      : resource,
+  );
+}
 
 /**
  * The worst fact wins. Null in maintenance mode without a fault, which has a banner of its own. `gaps`: those of the verdict on the

@@ -120,10 +120,11 @@ const RULE_WORDS = {
 
 /** Null for what the resource itself says already. `nameOfId`: of a resource. */
 export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): string | null {
-  const { id, kind, nodes, origin, resources } = rule;
+  const { id, isNegative, kind, nodes, origin, resources } = rule;
   const names = resources.map(nameOfId);
   if (kind === 'only' && origin === undefined) return null;
   if (kind === 'other') return `${id}, created with another tool`;
+  if (isNegative) return `${names.join(', ')} ${kind === 'only' ? 'must' : 'should'} not run on ${nodes.join(', ')}`;
   if (kind === 'only' || kind === 'prefer') return RULE_WORDS[kind](names.join(', '), nodes.join(', '), names.length);
   const [first = ''] = names;
   return names.length < 2 ? first : RULE_WORDS[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');

@@ -35,6 +35,8 @@ const headline = computed(
     (answer.value?.answer === 'yes' && error.value === null && yesText) ||
     (isAnswer ? answer.value?.headline : answer.value?.statement),
 );
+/** A plain yes must not hide its limits. */
+const limits = computed(() => answer.value?.findings.filter(({ id }) => id === 'unchecked' || id === 'reboot') ?? []);
 const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
 
@@ -49,6 +51,7 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
     <div class="answer">
       <p class="headline" data-testid="may-stop-headline">{{ headline }}</p>
       <FindingList v-if="isExplained" :findings="answer.findings" plain />
+      <FindingList v-else-if="isAnswer && limits.length > 0" :findings="limits" plain />
       <p v-if="error !== null">Some checks could not be completed: {{ error }}</p>
       <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
     </div>

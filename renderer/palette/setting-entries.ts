@@ -18,8 +18,8 @@ export async function settingEntries(cluster: ClusterView): Promise<readonly Ent
   if (last.of === of) return last.entries;
   try {
     const { text } = (await backend.openConf(clusterId)).file;
-    const { dialect } = knownFactsOf(cluster);
-    const situation = situationOf(text, dialect);
+    const { builds, dialect } = knownFactsOf(cluster);
+    const situation = situationOf(text, dialect, builds);
     const settings = settingsOf(text, dialect).filter(({ path }) => path !== 'nodelist.node');
     const entries = settings.map((setting): Entry => {
       const { id, path, name, value, fact } = setting;

@@ -11,6 +11,10 @@ const { shutdown } = defineProps<{ shutdown: ShutdownView }>();
 
 const call = useCall();
 const isStarting = ref(false);
+/** The answer whose confirmation is shown. It closes when the nodes no longer offer that answer. */
+const asked = ref<string | null>(null);
+const isConfirmed = ref(false);
+const confirming = computed(() => shutdown.answers.find(({ confirmation }) => confirmation === asked.value));
 const isActive = computed(() => ['stopping', 'undoing', 'starting'].includes(shutdown.phase));
 const canStart = computed(
   () =>
@@ -18,6 +22,11 @@ const canStart = computed(
     (shutdown.phase === 'starting' && shutdown.nodes.some(({ activity }) => activity === null)),
 );
 const answer = (kind: ShutdownAnswer): Promise<boolean> => call.run(() => backend.answerShutdown(shutdown.id, kind));
+
+function ask(confirmation: string): void {
+  asked.value = confirmation;
+  isConfirmed.value = false;
+}
 </script>
 
 <template>
@@ -32,14 +41,14 @@ const answer = (kind: ShutdownAnswer): Promise<boolean> => call.run(() => backen
       <p v-if="call.error.value !== null" class="breaks" role="alert">{{ call.error.value }}</p>
     </div>
     <Button
-      v-for="{ kind, text } in shutdown.answers"
+      v-for="{ confirmation, kind, text } in shutdown.answers"
       :key="kind"
       size="s"
       :variant="kind === 'force' ? 'danger' : 'secondary'"
       :disabled="call.busy.value"
-      @click="answer(kind)"
+      @click="confirmation === undefined ? answer(kind) : ask(confirmation)"
     >
-      {{ text }}
+      {{ text }}{{ confirmation === undefined ? '' : '…' }}
     </Button>
     <Button v-if="canStart" size="s" variant="primary" @click="isStarting = true">Start cluster…</Button>
     <ActionDialog
@@ -55,6 +64,25 @@ const answer = (kind: ShutdownAnswer): Promise<boolean> => call.run(() => backen
         The app sends Wake-on-LAN packets where it can. You can also power the nodes on by hand. They wait for each
         other and for their storage, start what was running, and resume HA.
       </p>
+    </ActionDialog>
+    <ActionDialog
+      v-if="confirming"
+      :title="`${confirming.text}?`"
+      :action="confirming.text"
+      variant="danger"
+      :width="520"
+      :disabled="!isConfirmed"
+      :act="() => backend.answerShutdown(shutdown.id, 'force-quorum')"
+      @close="asked = null"
+    >
+      <p>
+        The running nodes get quorum without the missing votes, and HA may fence a missing node. If that node is running
+        after all, both sides could start the same workloads.
+      </p>
+      <label class="row-2">
+        <input v-model="isConfirmed" type="checkbox" />
+        <span class="breaks">{{ confirming.confirmation }}</span>
+      </label>
     </ActionDialog>
   </div>
 </template>

@@ -7,7 +7,10 @@ import { afterDiscarding } from './unsaved-dialog.ts';
 
 /** The page asks these questions before it changes guests. Each has a dialog. */
 export type GuestQuestion =
-  | { readonly kind: 'shut-down' | 'reboot' | 'stop' | 'destroy' | 'back-up'; readonly guests: readonly GuestView[] }
+  | {
+      readonly kind: 'start' | 'shut-down' | 'reboot' | 'stop' | 'destroy' | 'back-up';
+      readonly guests: readonly GuestView[];
+    }
   /** `target`: the name of the node that is proposed. */
   | { readonly kind: 'move'; readonly guests: readonly GuestView[]; readonly target: string | null }
   | { readonly kind: 'options' | 'resources' | 'snapshot' | 'clone' | 'template'; readonly guest: GuestView }

@@ -34,7 +34,7 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
 <template>
   <span v-if="lines > 1" class="chips">
     <span
-      v-for="{ key, name, note, tone, title, vmid, isAlarm, isInHa } in shown"
+      v-for="{ key, name, note, tone, title, vmid, isAlarm, isInHa, isUnknown } in shown"
       :key="key"
       class="workload"
       :class="[tone, { alarm: isAlarm, marked: health.marks.workloads.includes(key) }]"
@@ -46,6 +46,7 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
       <TriangleAlert v-else-if="tone === 'bad' || tone === 'warn'" class="icon-12" aria-hidden="true" />
       <span class="truncate">{{ name }}</span>
       <span v-if="note !== null && note !== 'promoted'" class="note">{{ note }}</span>
+      <span v-if="isUnknown" role="img" aria-label="not monitored">?</span>
     </span>
     <span v-if="rest.length > 0" class="rest" :title="rest.map(({ name }) => name).join(', ')">+{{ rest.length }}</span>
   </span>

@@ -2,6 +2,7 @@
 import type { NodeServices } from '../../agent/core/health/topology/services.ts';
 import type { GuestView } from '../../electron/host/api.ts';
 import type { WorkloadFaults } from '../../agent/core/health/presenter/workload-faults.ts';
+import { withoutFullStop } from '../../agent/core/typography.ts';
 import { dragToMigrate, findGuest, isInHa, nameOf, runs, stateOf } from '../words/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 
@@ -17,6 +18,8 @@ interface Chip {
   readonly vmid?: number;
   /** A guest that HA manages. */
   readonly isInHa: boolean;
+  /** Nothing monitors it, so it may have stopped. */
+  readonly isUnknown?: true;
   /** It runs twice, or is down although it should run. */
   readonly isAlarm: boolean;
 }
@@ -71,15 +74,18 @@ export function listChips(
     .map((id): Plain => {
       const running = resources.find((resource) => resource.id === id);
       const failure = failures.find(({ resource }) => resource === id);
-      const state = running === undefined ? 'not running here' : (running.note ?? 'running');
+      const doubt = running?.doubt;
+      const seen = running === undefined ? 'not running here' : (running.note ?? 'running');
+      const state = doubt === undefined ? seen : `last known as ${seen}. ${withoutFullStop(doubt)}`;
       const title = `${id}: ${state}${failure ? `. Failed action: ${failure.operation}, ${failure.reason}` : ''}`;
       const guest = findGuest(all, id);
       return {
         key: id,
         name: guest === undefined ? id : nameOf(guest),
         note: running === undefined ? 'failed' : running.note,
-        tone: running === undefined ? 'bad' : failure === undefined ? 'good' : 'warn',
+        tone: running === undefined ? 'bad' : failure !== undefined ? 'warn' : doubt === undefined ? 'good' : 'quiet',
         title,
+        ...(doubt !== undefined && { isUnknown: true }),
         isInHa: guest === undefined ? /^(vm|ct):\d+$/.test(id) && faults.managed.includes(id) : isInHa(guest),
       };
     });
@@ -102,10 +108,10 @@ export function fitChips(chips: readonly Chip[], lines: number): Chip[] {
   const full = LINE_WIDTHS[lines] ?? 0;
   let line = 1;
   let used = 0;
-  const first = chips.findIndex(({ isInHa: hasShield, name, note, tone }, index) => {
+  const first = chips.findIndex(({ isInHa: hasShield, isUnknown, name, note, tone }, index) => {
     const text = note === null || note === 'promoted' ? name : `${name} ${note}`;
     const icon = note === 'promoted' || tone === 'bad' || tone === 'warn' || hasShield ? ICON : 0;
-    const width = Math.min(full - COUNTER, text.length * CHARACTER + PADDING + icon);
+    const width = Math.min(full - COUNTER, (text.length + (isUnknown ? 1.5 : 0)) * CHARACTER + PADDING + icon);
     if (used + width > full) {
       line += 1;
       used = 0;

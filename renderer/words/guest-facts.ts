@@ -19,6 +19,16 @@ export const findGuest = (guests: readonly GuestView[], id: string): GuestView |
 
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
+/** A sentence for each of `starting` whose static address belongs to a guest that runs, or that starts before it. */
+export const listAddressConflicts = (starting: readonly GuestView[], all: readonly GuestView[]): string[] =>
+  starting.flatMap(({ address: own, ...guest }, index) => {
+    const others = [...all.filter(runs), ...starting.slice(0, index)].filter(({ vmid }) => vmid !== guest.vmid);
+    const twin = own?.source === 'settings' && others.find(({ address }) => address?.address === own.address);
+    return twin
+      ? `${nameOf(guest)} (${guest.vmid}) has the same IP address as ${nameOf(twin)} (${twin.vmid}): ${own.address}.`
+      : [];
+  });
+
 export const isInHa = (guest: GuestView): boolean => guest.isInHa ?? (guest.haState ?? 'ignored') !== 'ignored';
 
 /** `queued`: HA of Proxmox VE has yet to take up the request. */

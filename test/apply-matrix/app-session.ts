@@ -73,11 +73,19 @@ export class AppSession {
     return this.#app.api.planConf(this.#clusterId, text, file.digest);
   }
 
-  /** Starts the apply with the defaults of the dialog, and resolves to the id of its operation. */
+  /** Starts the apply with the defaults of the dialog, accepts a predicted loss of quorum, and resolves to the id of the operation. */
   async apply(plan: ConfPlan, confirmWithinMs: number, disarmHa = disarmsByDefault(plan)): Promise<string> {
     const { baseDigest, method, text, version } = plan;
     this.hasWarnedOfFrozenGuests = disarmHa && plan.ha?.warningWhileDisarmed !== undefined;
-    const request = { text, baseDigest, method, version, confirmWithinMs, disarmHa };
+    const request = {
+      text,
+      baseDigest,
+      method,
+      version,
+      confirmWithinMs,
+      disarmHa,
+      allowQuorumLoss: 'quorumLoss' in plan,
+    };
     return (await this.#app.api.applyConf(this.#clusterId, request)).operation;
   }
 

@@ -13,6 +13,10 @@ export const CHANGES = [
   'wait-for-all',
   'tie-breaker',
 ] as const;
+/** The moves to encrypted knet, from knet without encryption, udpu, multicast and two rings (knet-moves.ts). */
+const MOVES = ['encrypt', 'from-udpu', 'from-udp', 'from-rings'] as const;
+export type Move = (typeof MOVES)[number];
+export const isMove = (change: string): change is Move => MOVES.some((move) => move === change);
 export const FAULTS = [
   'none',
   'rollback',
@@ -37,7 +41,7 @@ export interface PowerLoss {
 }
 
 export interface Combination {
-  readonly change: (typeof CHANGES)[number];
+  readonly change: (typeof CHANGES)[number] | Move;
   readonly fault: (typeof FAULTS)[number];
   readonly state: State;
   /** Present with the fault `node-loses-power`. */
@@ -82,7 +86,7 @@ export function parseCombination(text: string): AnyCombination {
   };
   const pickPowerLoss = (moments: readonly PowerLoss['moment'][]): Pick<Combination, 'powerLoss'> =>
     losesPower ? { powerLoss: { victim: pick(VICTIMS, 3), moment: pick(moments, 4) } } : {};
-  const change = pick([...CHANGES, ...MEMBERSHIP_CHANGES], 0);
+  const change = pick([...CHANGES, ...MOVES, ...MEMBERSHIP_CHANGES], 0);
   if (!isMembershipChange(change))
     return { change, fault: pick(FAULTS, 1), state: pick(STATES, 2), ...pickPowerLoss(MOMENTS) };
   const states = STATES.filter(suitsMembership);
@@ -117,16 +121,21 @@ function dealPowerLosses(moments: readonly PowerLoss['moment'][], chance: Chance
 /**
  * Returns different combinations, at most all of them. The first twelve have every value, and a larger count extends a smaller one.
  */
-export function chooseCombinations(seed: number, count: number, extraStates: readonly State[]): Combination[] {
+export function chooseCombinations(
+  seed: number,
+  count: number,
+  extraStates: readonly State[],
+  changes: readonly Combination['change'][] = CHANGES,
+): Combination[] {
   const chance = seeded(seed);
   const states = [...COMMON_STATES, ...extraStates];
-  const changeDeck = deal(() => shuffle(CHANGES, chance));
+  const changeDeck = deal(() => shuffle(changes, chance));
   // Two come twice as often: only a combination without a fault must end with Keep, and a power loss has four variants.
   const faultDeck = deal(() => shuffle([...FAULTS, 'none', 'node-loses-power'] as const, chance));
   const stateDeck = dealStates(states, chance);
   const powerLossDeck = dealPowerLosses(MOMENTS, chance);
   const chosen = new Map<string, Combination>();
-  while (chosen.size < Math.min(count, CHANGES.length * FAULTS.length * states.length)) {
+  while (chosen.size < Math.min(count, changes.length * FAULTS.length * states.length)) {
     const next = { change: changeDeck.next().value, fault: faultDeck.next().value, state: stateDeck.next().value };
     const name = formatCombination(next);
     if (chosen.has(name)) continue;
@@ -148,6 +157,9 @@ export function chooseMemberships(seed: number, count: number, extraStates: read
     return next.fault === 'node-loses-power' ? { ...next, powerLoss: powerLossDeck.next().value } : next;
   });
 }
+
+export const chooseMoves = (seed: number, count: number, extraStates: readonly State[]): Combination[] =>
+  chooseCombinations(seed, count, extraStates, MOVES);
 
 /** Every fourth combination is a join or removal. The seed decides which, so that half of the runs of two have one. */
 export function chooseRun(seed: number, count: number, extraStates: readonly State[]): AnyCombination[] {

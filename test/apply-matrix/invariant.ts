@@ -45,6 +45,19 @@ function checkFiles(node: NodeState, before: NodeState, outcome: Outcome): strin
   });
 }
 
+/** Only a kept edit may replace the keys, and only those that were of no use. */
+function checkKeys(nodes: readonly NodeState[], { before, outcome }: Expectation): string[] {
+  const digestOf = (authkey = ''): string => authkey.replace(/^\d+ \d+ /, '');
+  const isShared = (states: readonly NodeState[]): boolean =>
+    states.every(({ authkey }) => authkey !== '' && digestOf(authkey) === digestOf(states[0]?.authkey));
+  if (outcome === 'kept' && !isShared(before)) return isShared(nodes) ? [] : ['the nodes have no common authkey'];
+  return nodes.flatMap(({ authkey, name }, index) =>
+    authkey === before[index]?.authkey
+      ? []
+      : `${name}: the authkey is "${authkey}", and was "${before[index]?.authkey}"`,
+  );
+}
+
 /** Returns one line for each difference in facts and files. A cluster that is still recovering has some. */
 export function findViolations(nodes: readonly NodeState[], expectation: Expectation): string[] {
   const { before, outcome, promised } = expectation;
@@ -61,7 +74,7 @@ export function findViolations(nodes: readonly NodeState[], expectation: Expecta
   if (new Set(versions).size > 1) violations.push(`the nodes run different config_versions: ${versions.join(', ')}`);
   const texts = nodes.flatMap(({ files }) => files.map(({ text }) => text));
   if (outcome !== 'refused' && new Set(texts).size > 1) violations.push('the copies of corosync.conf differ');
-  return violations;
+  return [...violations, ...checkKeys(nodes, expectation)];
 }
 
 /** These facts change with the number of nodes. */

@@ -15,6 +15,8 @@ export interface NodeState {
   /** These must be the same after an apply, unless a kept edit changes them. A missing one counts as empty. */
   readonly facts: Facts;
   readonly configVersion: string;
+  /** The size, mode and checksum of the authkey; empty without one. */
+  readonly authkey: string;
   readonly corosyncPid: string;
   readonly tokensReceived: number;
   readonly files: readonly ConfFileState[];
@@ -34,6 +36,9 @@ export const TRIAL_FILES = [
   '/etc/init.d/ringmaster-trial',
   '/etc/rc?.d/*ringmaster-trial',
   `${LOCAL_CONF}.*`,
+  '/etc/corosync/authkey.ringmaster',
+  '/etc/corosync/authkey.staged',
+  '/etc/corosync/authkey.*before-apply',
 ].join(' ');
 
 const COROSYNC_FACTS = String.raw`
@@ -49,9 +54,12 @@ echo "QDevice votes=$(echo "$quorum" | grep -c ' A,V,')"
 echo "tie_breaker=$(timeout 5 corosync-qdevice-tool -s | sed -n 's/^Tie-breaker:\s*//p')"
 timeout 5 corosync-cfgtool -s | awk '/^LINK ID/ { link = $3 } /nodeid.*connected/ { peers[link] = peers[link] " " $NF }
   END { for (link in peers) print "link " link "=" substr(peers[link], 2) }'
-echo "ports=$(ss -Hulnp | awk '/"corosync"/ { sub(/.*:/, "", $4); print $4 }' | sort -u | xargs)"
+echo "ports=$(ss -Hulnp | awk '/"corosync"/ { sub(/.*:/, "", $4); if ($4 + 0 < 32768) print $4 }' | sort -u | xargs)"
 echo "token=$(key runtime.config.totem.token)"
 echo "crypto_hash=$(key totem.crypto_hash)"
+echo "transport=$(key totem.transport | grep . || echo knet)"
+echo "encrypted=$(echo "$cmap" | grep -Eq '^totem.(secauth .* = on|crypto_cipher .* = aes)' && echo yes)"
+echo ".authkey=$(cd /etc/corosync && stat -c '%s %a' authkey | tr '\n' ' ' && [ -e authkey ] && sha256sum < authkey)"
 echo ".version=$(key totem.config_version)"
 echo ".pid=$(pidof corosync)"
 echo ".tokens=$(timeout 5 corosync-cmapctl -m stats -g stats.srp.orf_token_rx | sed 's/.* = //')"`;
@@ -92,6 +100,7 @@ async function readNode({ factsScript, sharedConf }: AskedTarget, node: AskedNod
     name: node.name,
     facts: Object.fromEntries(Object.entries(all).filter(([name]) => !name.startsWith('.'))),
     configVersion: all['.version'] ?? '',
+    authkey: all['.authkey'] ?? '',
     corosyncPid: all['.pid'] ?? '',
     tokensReceived: Number(all['.tokens'] ?? 0),
     files: paths.map((path, index) => ({

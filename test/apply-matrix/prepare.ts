@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { configVersionOf, setConfigVersion } from '../../agent/core/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { compareFacts } from './invariant.ts';
+import { RESTORE_KEY } from './knet-moves.ts';
 import { LOCAL_CONF, parseFacts, readNodes, TRIAL_FILES, type NodeState } from './node-state.ts';
 import { addTypo, type Scenario } from './scenario.ts';
 import type { Target, TargetNode } from './target.ts';
@@ -33,12 +34,13 @@ const CLEAN_UP = `
 nft delete table inet matrix
 if [ -e /etc/systemd/system/ringmaster-trial.service ]; then systemctl disable --now ringmaster-trial
 elif [ -s /run/ringmaster-trial.pid ]; then kill "$(cat /run/ringmaster-trial.pid)"; fi
-rm -rf ${TRIAL_FILES}`;
+rm -rf ${TRIAL_FILES}
+${RESTORE_KEY}`;
 
 /** Resolves to the state of the nodes once the cluster is ready and has stopped changing. */
 export async function resetTarget(
   target: Target,
-  { deadPort, ready, start }: Scenario,
+  { deadPort, keyScripts, ready, start }: Scenario,
   needsSpare = false,
 ): Promise<NodeState[]> {
   await Promise.all(target.nodes.map((node) => node.attempt(CLEAN_UP)));
@@ -46,6 +48,7 @@ export async function resetTarget(
   await target.spare?.node.cutPower();
   if (needsSpare) await target.spare?.reset();
   await target.reset(start);
+  for (const [index, script] of keyScripts.entries()) await runOn(target.nodes.slice(index, index + 1), script);
   if (deadPort !== null) await blockPorts(target.nodes, 'dead', String(deadPort));
   const expected = {
     ...ready,

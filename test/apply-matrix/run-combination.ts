@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/core/result.ts';
+import type { ConfPlan } from '../../electron/host/api.ts';
 import { AppSession, disarmsByDefault } from './app-session.ts';
 import { AvailabilityMonitor } from './availability-monitor.ts';
 import type { Combination } from './combinations.ts';
@@ -119,6 +120,17 @@ async function actDuringCountdown(run: Run): Promise<Outcome> {
   return 'rolled back';
 }
 
+/** The network test finds a blocked port, so the back end must refuse the apply until the rollback is tested on purpose. */
+async function checkRefusal(
+  { app, log, timeoutMs, violations }: Run,
+  { quorumLoss, ...plan }: ConfPlan,
+): Promise<void> {
+  if (quorumLoss === undefined) return void violations.push('the plan does not predict the loss of quorum');
+  const error = (await app.waitForEnd(await app.apply(plan, 5000), timeoutMs))?.error ?? '';
+  log(`without consent: ${error}`);
+  if (!error.includes(quorumLoss)) violations.push('a predicted loss of quorum was not refused');
+}
+
 async function applyEdit(run: Run): Promise<Outcome> {
   const { app, combination, log, mayRestart, scenario, target, violations } = run;
   const { fault, powerLoss } = combination;
@@ -138,6 +150,8 @@ async function applyEdit(run: Run): Promise<Outcome> {
     log(
       `plan: ${plan.method}${plan.ha === null ? '' : `, HA ${disarmsByDefault(plan) ? 'is disarmed' : 'stays armed'}`}`,
     );
+    if (plan.quorumLoss !== undefined && !isHarmful) violations.push(`a false alarm: ${plan.quorumLoss}`);
+    if (isHarmful && combination.change === 'port') await checkRefusal(run, plan);
     if (plan.method !== 'reload') mayRestart.push(...target.nodes.map(({ name }) => name));
     operation = await app.apply(plan, COUNTDOWN_MS[fault]);
   } catch (error) {

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { addInterface, addLink, changeLink, removeKey, removeLink } from '../../agent/core/conf/index.ts';
 import { setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
+import { toEncryptedKnet } from '../../agent/core/conf/encrypted-knet.ts';
 import type { Result } from '../../agent/core/result.ts';
-import type { Combination } from './combinations.ts';
+import { isMove, type Combination } from './combinations.ts';
+import { buildMoveStart, listKeyScripts } from './knet-moves.ts';
 import type { Facts } from './node-state.ts';
 import type { StartingPoint, Target } from './target.ts';
 
@@ -23,6 +25,8 @@ export interface Scenario {
   readonly promised: Facts;
   /** A UDP port that every node drops from start to end. The edit depends on it, so it is harmful and must not be kept. */
   readonly deadPort: number | null;
+  /** For each node, a script that changes its authkey before the edit. */
+  readonly keyScripts: readonly string[];
 }
 
 type Shape = Pick<Target, 'conf' | 'nodes' | 'qnetd'>;
@@ -48,7 +52,7 @@ function addQDevice(text: string, { qnetd }: Shape): string {
   return text.replace(/^\s*provider: .*\n/m, `$&  device {\n    model: net\n    net {\n${net}    }\n  }\n`);
 }
 
-function setPort(text: string): string {
+export function setPort(text: string): string {
   return /linknumber: 0/.test(text)
     ? text.replace(/^( *)linknumber: 0\n/m, `$&$1mcastport: ${NEW_PORT}\n`)
     : addInterface(text, 0, { mcastport: String(NEW_PORT) });
@@ -72,6 +76,17 @@ function buildEdit({ change, state }: Combination, conf: string, target: Shape):
       return [unwrap(removeLink(conf, 0)), { 'link 0': '', ports: String(LINK_PORTS[1]) }];
     case 'crypto':
       return [setValue(conf, 'totem', 'crypto_hash', 'sha512'), { crypto_hash: 'sha512' }];
+    case 'encrypt':
+    case 'from-udpu':
+    case 'from-udp':
+    case 'from-rings': {
+      const moved = toEncryptedKnet(conf, 'corosync3');
+      const ports = LINK_PORTS.slice(0, change === 'from-rings' ? 2 : 1).join(' ');
+      return [
+        moved.ok ? moved.value.text : assert.fail(moved.error),
+        { transport: 'knet', encrypted: 'yes', 'link 0': CONNECTED, ports },
+      ];
+    }
     case 'port':
       return [setPort(conf), { ports: String(NEW_PORT) }];
     case 'wait-for-all':
@@ -88,7 +103,7 @@ function buildEdit({ change, state }: Combination, conf: string, target: Shape):
 export function buildScenario(combination: Combination, target: Shape, version: number): Scenario {
   const { change, fault, state } = combination;
   const hasQDevice = state === 'qdevice' || change === 'tie-breaker';
-  const hasTwoLinks = change === 'remove-link' || change === 'remove-last-working-link';
+  const hasTwoLinks = change === 'from-rings' || change === 'remove-link' || change === 'remove-last-working-link';
   let conf = setConfigVersion(target.conf, version);
   if (state === 'no-config-version') conf = removeKey(conf, 'totem', 'config_version');
   if (state === 'host-names') conf = unwrap(changeLink(conf, 0, byNodeId(target.nodes.map(({ name }) => name))));
@@ -97,6 +112,7 @@ export function buildScenario(combination: Combination, target: Shape, version: 
   if (change === 'crypto') conf = setValue(conf, 'totem', 'crypto_hash', 'sha256');
   if (hasQDevice) conf = addQDevice(conf, target);
   if (hasTwoLinks) conf = addSecondLink(conf, target);
+  if (isMove(change)) conf = buildMoveStart(change, conf);
 
   const [edited, promised] = buildEdit(combination, conf, target);
   const needsLink1 = change === 'add-dead-link' || change === 'remove-last-working-link';
@@ -106,12 +122,14 @@ export function buildScenario(combination: Combination, target: Shape, version: 
     quorate: 'Yes',
     votes: hasQDevice ? '5' : '3',
     'expected votes': hasQDevice ? '5' : '3',
-    'link 0': CONNECTED,
+    // Multicast has no link states.
+    ...(change !== 'from-udp' && { 'link 0': CONNECTED }),
     'link 1': !hasTwoLinks ? '' : needsLink1 ? 'disconnected disconnected' : CONNECTED,
     'QDevice votes': hasQDevice ? '3' : '0',
   };
   const start = { conf, hasQDevice, isEnabledAtBoot: state !== 'not-enabled', hasHaGuests: state === 'ha-armed' };
-  return { start, edited: `${MARKER}\n${edited}`, ready, promised, deadPort };
+  const keyScripts = isMove(change) ? listKeyScripts(change) : [];
+  return { start, edited: `${MARKER}\n${edited}`, ready, promised, deadPort, keyScripts };
 }
 
 /** A typo that Corosync's parser rejects, so a reload leaves the running settings alone. */

@@ -6,7 +6,14 @@ import { COMMIT } from '../../build/test-run/environment.ts';
 import { lotOf } from '../../build/test-run/turns.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { formatCombination, isMembership, parseCombination } from './combinations.ts';
-import { chooseDefaultRun, chooseMemberships, chooseRun, COMMON_STATES, type AnyCombination } from './combinations.ts';
+import {
+  chooseDefaultRun,
+  chooseMemberships,
+  chooseMoves,
+  chooseRun,
+  COMMON_STATES,
+  type AnyCombination,
+} from './combinations.ts';
 import type { Report } from './invariant.ts';
 import { runCombination } from './run-combination.ts';
 import { runMembership } from './run-membership.ts';
@@ -24,11 +31,12 @@ export function readNumber(name: string, defaultValue: number): number {
 
 function selectCombinations({ extraStates, name }: TargetDefinition): [string, AnyCombination[]] {
   const only = process.env['APPLY_MATRIX_ONLY'] ?? '';
-  if (only === '' || only === 'membership') {
+  if (only === '' || only === 'membership' || only === 'knet') {
     const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
     const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
     const hasSeed = (process.env['APPLY_MATRIX_SEED'] ?? '') !== '';
-    const choose = only !== '' ? chooseMemberships : hasSeed ? chooseRun : chooseDefaultRun;
+    const choose =
+      only === 'knet' ? chooseMoves : only !== '' ? chooseMemberships : hasSeed ? chooseRun : chooseDefaultRun;
     return [hasSeed ? `seed ${seed}` : 'chosen by the commit', choose(seed, count, extraStates)];
   }
   const combinations = only.split(',').map(parseCombination);

@@ -109,7 +109,7 @@ export class DemoApp {
     assert.deepEqual({ state, error }, { state: 'done', error: null });
   }
 
-  /** Begins the trial of an edit of corosync.conf. */
+  /** Begins the trial of an edit of corosync.conf, also of one that the network test advises against. */
   async apply(
     edit: (text: string) => string,
     confirmWithinMs = 60_000,
@@ -118,7 +118,7 @@ export class DemoApp {
     const { id } = this.cluster(cluster);
     const { file } = await this.api.openConf(id);
     const { baseDigest, method, text } = await this.api.planConf(id, edit(file.text), file.digest);
-    return this.api.applyConf(id, { text, baseDigest, method, confirmWithinMs });
+    return this.api.applyConf(id, { text, baseDigest, method, confirmWithinMs, allowQuorumLoss: true });
   }
 
   /** /etc/corosync/corosync.conf of each member that answers, by name. */

@@ -7,10 +7,11 @@
  *
  * It has two links, the fence device `power` and the resource `app`. hp3 is a spare host with the same packages.
  *
- * The hosts always run Debian 13 (crmsh 5), and do not use csync2. The crmsh 4.4 of Debian 12 creates a knet cluster, but adds a
+ * The hosts run Debian 13 (crmsh 5.0) or testing (crmsh 5.1), and do not use csync2. The crmsh 4.4 of Debian 12 creates a knet cluster, but adds a
  * joining node to corosync.conf only with udpu. Both of Debian's builds write csync2's files to /etc and read them from /etc/csync2.
  */
 import assert from 'node:assert/strict';
+import { debianOfRun } from './lab/base-root.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { PACEMAKER_AT_REST } from './pacemaker-hosts.ts';
@@ -69,7 +70,8 @@ export class CrmCluster {
 
   /** Resolves when the resources run. */
   static async up(): Promise<CrmCluster> {
-    const lab = await HostLab.up([13, 13, 13], PACKAGES);
+    const debian = debianOfRun() === 'testing' ? 'testing' : 13;
+    const lab = await HostLab.up([debian, debian, debian], PACKAGES);
     try {
       const [hp1, hp2, hp3] = lab.hosts;
       assert.ok(hp1 && hp2 && hp3);

@@ -14,6 +14,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
+import { debianOfRun } from './lab/base-root.ts';
 import { HostLab } from './lab/host-lab.ts';
 import { DISABLE, type Host } from './lab/host.ts';
 import { FIRST_CIB, FIRST_KEYS, PASSWORD, provideClusterFiles } from './pcs-setup.ts';
@@ -118,8 +119,15 @@ export class PcsCluster {
   }
 
   /** Creates the cluster, and waits until all resources run. `editConf` can change corosync.conf before Corosync first starts. */
-  static async up({ hasSpare = false, editConf = (text: string) => text } = {}): Promise<PcsCluster> {
-    const lab = await HostLab.install(hasSpare ? 5 : 4, PACKAGES);
+  static async up({
+    hasSpare = false,
+    editConf = (text: string) => text,
+    debian = debianOfRun(),
+  } = {}): Promise<PcsCluster> {
+    const lab = await HostLab.install(
+      Array.from({ length: hasSpare ? 5 : 4 }, () => debian),
+      PACKAGES,
+    );
     try {
       for (const host of lab.hosts) appendFileSync(host.path('/etc/default/pcsd'), FEWER_WORKERS);
       await Promise.all(lab.hosts.map((host) => (host.number > 4 ? host.start() : bootWithoutServices(host))));

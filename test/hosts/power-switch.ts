@@ -21,6 +21,8 @@ export class PowerSwitch {
   readonly fenced: string[] = [];
   /** While false, every request fails. */
   isEnabled = true;
+  /** While true, every request succeeds and does nothing, as with the outlet of another machine. */
+  isIneffective = false;
   /** These hosts have lost their power supply. Fencing them succeeds, and they stay off. */
   readonly withoutSupply = new Set<Host>();
   onFence: (host: Host) => void = () => undefined;
@@ -64,6 +66,7 @@ export class PowerSwitch {
     const [action, name] = request.split(' ');
     const host = this.#hosts.find((candidate) => candidate.name === name);
     if (host === undefined || !this.isEnabled) return false;
+    if (this.isIneffective) return true;
     this.fenced.push(host.name);
     this.onFence(host);
     await host.cutPower();

@@ -90,12 +90,14 @@ export class AppOnCluster {
     return this.app.api.planConf(this.cluster.id, change(file.text), file.digest);
   }
 
+  /** Accepts a predicted loss of quorum, as a test of the rollback does. */
   apply(
-    { text, baseDigest, method }: ConfPlan,
+    { text, baseDigest, method, quorumLoss }: ConfPlan,
     confirmWithinMs: number,
     disarmHa = false,
   ): Promise<{ readonly operation: string }> {
-    return this.app.api.applyConf(this.cluster.id, { text, baseDigest, method, confirmWithinMs, disarmHa });
+    const choices = { disarmHa, allowQuorumLoss: quorumLoss !== undefined };
+    return this.app.api.applyConf(this.cluster.id, { text, baseDigest, method, confirmWithinMs, ...choices });
   }
 
   onDisk(name: string): string {

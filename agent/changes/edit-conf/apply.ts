@@ -7,6 +7,8 @@ import { listed } from '../../core/conf/named-node.ts';
 import type { RollbackCause } from '../../core/conf/rollback-cause.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
+import { findAuthkeyFault, withNewAuthkey } from '../../core/changes/edit-conf/new-authkey.ts';
+import { ok } from '../../core/result.ts';
 import { quote } from '../../core/shell-word.ts';
 import { withoutFullStop } from '../../core/typography.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
@@ -38,7 +40,8 @@ import type { ApplyMethod } from '../../core/rollout/kinds/conf-change.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, endedRollouts, openRolloutText, lastRollout } from '../../rollout/store.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
-import { askNodes } from './ask-nodes.ts';
+import { sealKey } from './sealed-key.ts';
+import { askNodes, type PlanAnswer } from './ask-nodes.ts';
 import { rollbackNeedsRestart, settlesAfterLoad } from './change-needs.ts';
 import { verifyRollback } from './end-apply.ts';
 import { storeBaseline } from './health/baseline-file.ts';
@@ -143,7 +146,10 @@ export class RefusedByNode extends Error {
 }
 
 /** Rejects with the sentence with which an apply would be refused. Changes nothing. */
-export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPlan> {
+export const planConf = async (node: Node, wanted: PlanRequest): Promise<ApplyPlan> =>
+  (await planWithNodes(node, wanted)).plan;
+
+async function planWithNodes(node: Node, wanted: PlanRequest) {
   const plan = await planText(node, wanted);
   const { method, text: after } = plan;
   const { status, present } = await changeableConf(node);
@@ -183,6 +189,9 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   };
   const preflight = runPreflight(known);
   if (!preflight.ok) throw new RefusedByNode(withoutFullStop(preflight.error));
+  // Simulated nodes answer no questions.
+  const authkeyFault = asked.length === 0 ? ok(null) : findAuthkeyFault(known);
+  if (!authkeyFault.ok) throw new RefusedByNode(withoutFullStop(authkeyFault.error));
   const older = inRing.filter(({ nodeId }) => facts.get(nodeId)?.answersHealth !== true).map(({ name }) => name);
   const staleClients =
     status.engine === 'corosync' && older.length > 0 && changesQDevice(present, after)
@@ -190,12 +199,18 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
           `The older agent on ${listed(older)} may not restart corosync-qdevice. Upgrade it first, or restart that service there.`,
         ]
       : [];
-  return {
-    ...held.value,
+  const checked: ApplyPlan = {
+    ...withNewAuthkey(held.value, authkeyFault.value),
     ...(hasRollbackFault(known) && { isRollbackUnsafe: true }),
     warnings: [...held.value.warnings, ...silent, ...preflight.value, ...staleClients],
   };
+  return { plan: checked, answers };
 }
+
+const sealForNodes = (authkey: string, answers: ReadonlyMap<number, PlanAnswer>): Record<string, string> =>
+  Object.fromEntries(
+    [...answers].flatMap(([nodeId, { publicKey }]) => (publicKey ? [[nodeId, sealKey(authkey, publicKey)]] : [])),
+  );
 
 /** Plans by the text and the ring alone, and asks no other node. Rejects with a sentence that says why it cannot be done. */
 export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPlan> {
@@ -251,7 +266,7 @@ export async function changeableConf(node: Node): Promise<{ status: EngineStatus
  */
 export async function startApply(self: Node, request: ApplyRequest, watcher: Watcher): Promise<ApplyPlan> {
   const { author, baseDigest, confirmWithinMs, method, text } = request;
-  const plan = await planConf(self, { text, baseDigest, editedMs: null });
+  const { answers, plan } = await planWithNodes(self, { text, baseDigest, editedMs: null });
   if (plan.method !== method)
     throw new Error(
       `the change must now be applied by a different method than planned: ${WORDS_OF[plan.method]}. Review the plan again.`,
@@ -272,7 +287,8 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
     const stages = confStages(status.engine, method).map((stage) =>
       stage.name === 'load' ? { ...stage, withinMs: stage.withinMs + settlingMs } : stage,
     );
-    const change = { kind: 'conf', fromVersion, version, before: present, after, method, sentences } as const;
+    const key = plan.createsAuthkey && { sealedKeys: sealForNodes(self.newAuthkey(), answers) };
+    const change = { kind: 'conf', fromVersion, version, before: present, after, method, sentences, ...key } as const;
     const begun = newRollout({
       node: self,
       status,

@@ -28,10 +28,12 @@ const answer = z.object({
     storageServers: z.optional(z.array(z.object({ address: z.string(), protocol: z.string() }))),
     roundTrips: z.optional(z.array(z.object({ link: z.number(), peer: z.number(), latencyUs: z.number() }))),
   }),
+  publicKey: z.optional(z.string()),
   preflight: z.optional(
     z.object({
       rollbackFault: z.optional(z.nullable(z.string())),
       keyDigest: z.optional(z.nullable(z.string())),
+      keyBytes: z.optional(z.number()),
       maskedServices: z.optional(z.array(z.string())),
       runsDlm: z.optional(z.boolean()),
       sbdStart: z.optional(z.object({ delayS: z.number(), timeoutS: z.number() })),
@@ -41,6 +43,8 @@ const answer = z.object({
 export interface PlanAnswer {
   readonly refusal: string | null;
   readonly machine: OwnMachine;
+  /** For a new authkey (sealed-key.ts). */
+  readonly publicKey?: string | undefined;
   /** Missing from older agents. */
   readonly preflight?: PreflightFacts | undefined;
 }

@@ -1,5 +1,7 @@
 /** Checks whether this node can run a new corosync.conf. No node uses the file before all nodes have agreed. */
 import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { withPlaceholderKey } from '../../core/changes/edit-conf/new-authkey.ts';
+import { AUTHKEY, keyFileInUse } from '../../core/conf/encryption.ts';
 import { diagnoseMachines, type Machine } from '../../core/conf/index.ts';
 import { withoutFullStop } from '../../core/typography.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
@@ -12,6 +14,7 @@ import { messageOf } from '../../core/result.ts';
 import { faultWords, type Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
+import type { KeyRecipient } from './sealed-key.ts';
 import type { Said } from '../../rollout/follower.ts';
 import { whyLeftBehind } from '../../core/rollout/links.ts';
 import { changesOfEdit } from '../../core/changes/dependents/change.ts';
@@ -23,15 +26,23 @@ export const cannotWrite = (error: unknown): string => `it cannot be written her
 /** Puts the file beside the present one when this node can take it. */
 export async function checkConf(
   ports: ConfPartPorts,
-  { renaming, trial }: { readonly renaming: Renaming; readonly trial: ConfTrial },
+  {
+    recipient,
+    renaming,
+    trial,
+  }: { readonly recipient: KeyRecipient; readonly renaming: Renaming; readonly trial: ConfTrial },
   rollout: ConfRollout,
 ): Promise<Said> {
   const { disk, witness } = ports;
   const refused = (detail: string): Said => ({ state: 'failed', detail, cause: { code: 'other' } });
   const fixed = renaming.whyNot(rollout.change);
   if (fixed !== null) return refused(fixed);
-  const { before } = rollout.change;
-  const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change), isByHand(rollout));
+  const { before, sealedKeys } = rollout.change;
+  const authkey = sealedKeys && recipient.open(sealedKeys[ports.self.nodeId] ?? '');
+  if (authkey === null)
+    return refused('the new authkey cannot be decrypted here, probably because the agent has restarted. Try again');
+  const planned = { ...rollout.change, getsAuthkey: authkey !== undefined };
+  const refusal = await whyNotHere(ports, planned, await ports.machine?.(rollout.change), isByHand(rollout));
   if (refusal !== null) {
     const { line, reason } = refusal;
     return {
@@ -49,7 +60,7 @@ export async function checkConf(
   const lacking = await witness.prepare(rollout.change);
   if (lacking !== null) return refused(lacking);
   try {
-    trial.stage(rollout);
+    trial.stage(rollout, authkey);
   } catch (error) {
     return refused(cannotWrite(error));
   }
@@ -65,14 +76,15 @@ async function readServiceFacts({ stack }: ConfPartPorts): Promise<PreflightFact
 }
 
 /** A fault of the new file is not among them: `whyNotHere` refuses it, also towards older agents. */
-export async function readPreflightFacts(ports: ConfPartPorts, before: string): Promise<PreflightFacts> {
+export async function readPreflightFacts(ports: ConfPartPorts, before: string, after: string): Promise<PreflightFacts> {
   const { disk, engine, sealingKey, startFault } = ports;
   // A rollback restores this node's own file, which may differ from the cluster's.
   const [services, fault] = await Promise.all([
     readServiceFacts(ports),
     startFault(disk.readConf() ?? before, engine.kind(), true),
   ]);
-  return { ...services, keyDigest: sealingKey(), rollbackFault: fault === null ? null : faultWords(fault) };
+  const key = keyFileInUse(after) === AUTHKEY && { keyDigest: sealingKey(), keyBytes: ports.keyBytes?.() };
+  return { ...services, ...key, rollbackFault: fault === null ? null : faultWords(fault) };
 }
 
 type Obstacle = Pick<Fault, 'line' | 'reason'>;
@@ -82,7 +94,9 @@ const unplaced = (reason: string | null): Obstacle | null => (reason === null ? 
 /** Why this node could not run the file, or null. Changes nothing, so the plan of an apply asks it too. */
 export async function whyNotHere(
   { disk, engine, repaired, self, startFault, tree, whyRefused }: ConfPartPorts,
-  planned: Pick<ConfRollout['change'], 'before' | 'after' | 'between' | 'engine' | 'method'>,
+  planned: Pick<ConfRollout['change'], 'before' | 'after' | 'between' | 'engine' | 'method'> & {
+    readonly getsAuthkey?: boolean;
+  },
   own: OwnMachine | undefined,
   isEdit = true,
 ): Promise<Obstacle | null> {
@@ -102,7 +116,7 @@ export async function whyNotHere(
   const here = own === undefined ? null : mistake([{ ...own, ...self, isCurrent: true }]);
   if (here !== null) return here;
   for (const text of [after, ...between]) {
-    const fault = await startFault(text, kind);
+    const fault = await startFault(planned.getsAuthkey === true ? withPlaceholderKey(text) : text, kind);
     if (fault !== null) return fault;
   }
   const behind = method === 'reload' ? whyLeftBehind(before, between[0] ?? after, engine.status()) : null;

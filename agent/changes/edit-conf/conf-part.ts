@@ -2,6 +2,7 @@
  * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and rolls back by its own
  * clock unless the rollout is confirmed. Every step may be repeated from anywhere.
  */
+import { startsToUseAuthkey } from '../../core/conf/encryption.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
 import { messageOf } from '../../core/result.ts';
 import { UNCONFIRMED } from '../../rollout/decide.ts';
@@ -20,6 +21,7 @@ import { ConfTrial } from './conf-trial.ts';
 import { HEALTH, readLocalHealth } from './health/local-health.ts';
 import { watchRollback } from './health/watch-rollback.ts';
 import { startPacemaker, stopPacemaker } from './restart-stack.ts';
+import { KeyRecipient } from './sealed-key.ts';
 import { answerQuestion } from './tree-questions.ts';
 import type { Look, PartOnTrial, Said } from '../../rollout/follower.ts';
 import {
@@ -40,6 +42,7 @@ export class ConfPart implements PartOnTrial {
   readonly #loading: ConfLoading;
   readonly #atRest: ConfAtRest;
   readonly #renaming: Renaming;
+  readonly #recipient = new KeyRecipient();
   readonly #watchRollback: (look: Look) => void;
 
   constructor(ports: ConfPartPorts) {
@@ -91,7 +94,12 @@ export class ConfPart implements PartOnTrial {
   async carryOut(rollout: Rollout, stage: Stage, forMs: number): Promise<Said | null> {
     const { name } = stage;
     if (!isOfConf(rollout)) throw new Error('the change does not include corosync.conf');
-    if (name === 'check') return checkConf(this.#ports, { renaming: this.#renaming, trial: this.#trial }, rollout);
+    if (name === 'check')
+      return checkConf(
+        this.#ports,
+        { recipient: this.#recipient, renaming: this.#renaming, trial: this.#trial },
+        rollout,
+      );
     if (name === 'depart') return othersLeave(this.#ports, rollout);
     if (name === 'install') return this.#install(rollout, stage);
     if (name === 'load') return this.#loading.load(rollout, stage, forMs);
@@ -106,12 +114,14 @@ export class ConfPart implements PartOnTrial {
       const own = await ports.machine?.(asked);
       const machine = { addresses: [], ...own, roundTrips: roundTripsOf(ports.engine.status().links) };
       const [refusal, preflight] = await Promise.all([
-        whyNotHere(ports, asked, own).then((fault) => fault && faultWords(fault)),
-        readPreflightFacts(ports, asked.before),
+        whyNotHere(ports, { ...asked, getsAuthkey: startsToUseAuthkey(asked) }, own).then(
+          (fault) => fault && faultWords(fault),
+        ),
+        readPreflightFacts(ports, asked.before, asked.after),
       ]);
       try {
         if (refusal === null) tryWrite(asked.before + asked.after);
-        return { refusal, machine, preflight };
+        return { refusal, machine, preflight, publicKey: this.#recipient.publicKey };
       } catch (error) {
         return { refusal: cannotWrite(error), machine };
       }

@@ -98,5 +98,7 @@ export interface ConfPartPorts {
   digest(text: string): string;
   /** Digest of the cluster's key; null without one. */
   sealingKey(): string | null;
+  /** The size of that key; 0 without one. A node of the rollout simulation does not tell. */
+  keyBytes?(): number;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }

@@ -38,8 +38,8 @@ export class ConfTrial {
   }
 
   /** Puts everything on disk that the change and its rollback need. Throws when there is no room. */
-  stage(rollout: ConfRollout): void {
-    this.#ports.disk.stage(this.#of(rollout));
+  stage(rollout: ConfRollout, authkey?: Uint8Array): void {
+    this.#ports.disk.stage(this.#of(rollout), authkey);
   }
 
   #of(rollout: ConfRollout): Trial {

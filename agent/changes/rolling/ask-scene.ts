@@ -9,7 +9,15 @@ import type { Shells } from '../../core/rolling/scripts.ts';
 import { askScript, readSections } from '../../core/tool-output/sections.ts';
 
 const IDENTITY = ['running', 'quorum', 'cmap', 'now', 'system', 'conf', 'addresses'];
-const QUESTIONS = pickQuestions(...IDENTITY, 'load', 'cib', 'monitor', 'resource-support', 'guest-support');
+const QUESTIONS = pickQuestions(
+  ...IDENTITY,
+  'load',
+  'cib',
+  'monitor',
+  'resource-support',
+  'start-checks',
+  'guest-support',
+);
 const QUESTION_S = 15;
 const SCRIPT_MS = 90_000;
 

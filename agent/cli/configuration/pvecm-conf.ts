@@ -13,8 +13,11 @@ import {
 import { checkGate } from '../../changes/check-gate.ts';
 import { confirmApply, NotKept, rollBackApply, type Ending } from '../../changes/edit-conf/end-apply.ts';
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
+import { testPlannedLinks } from '../../changes/edit-conf/test-links.ts';
+import { wholeNumber } from '../../core/conf/model.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
 import { describeLosses, type Loss } from '../../core/health/baseline/compare.ts';
+import { refuseQuorumLoss } from '../../core/probe/changed-paths.ts';
 import { quote } from '../../core/shell-word.ts';
 import { messageOf } from '../../core/result.ts';
 import { capitalize, withoutFullStop } from '../../core/typography.ts';
@@ -50,6 +53,7 @@ interface ApplyOptions extends KeepOptions {
   readonly confirmWithin?: number;
   readonly yes?: boolean;
   readonly dryRun?: boolean;
+  readonly allowQuorumLoss?: boolean;
 }
 
 export function addConfCommands(program: Command, context: PvecmContext): void {
@@ -67,6 +71,10 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     '--accept-loss <key>',
     'keep the change even if the health check reports this finding, for example link:1 (repeatable)',
   ).argParser((key, earlier: readonly string[] | undefined) => [...(earlier ?? []), key]);
+  const allowQuorumLoss = new Option(
+    '--allow-quorum-loss',
+    'apply although the network test shows a loss of quorum, to test the rollback',
+  );
 
   addCheck(conf, context);
 
@@ -75,6 +83,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .description('apply a corosync.conf on every node, with automatic rollback unless it is confirmed')
     .addOption(within)
     .addOption(yes)
+    .addOption(allowQuorumLoss)
     .addOption(acceptLoss)
     .option('--dry-run', 'show the plan without changing anything')
     .addOption(jsonOption)
@@ -98,6 +107,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .description('roll back the pending change; with a version, restore that version of the file')
     .addOption(within)
     .addOption(yes)
+    .addOption(allowQuorumLoss)
     .addOption(acceptLoss)
     .addOption(jsonOption)
     .action(async (version: string | undefined, options: ApplyOptions) => {
@@ -134,14 +144,15 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .action(
       async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
         if (file !== undefined && newFile !== undefined) {
-          context.exitCode = compareFiles(file, newFile, options, node);
+          context.exitCode = await compareFiles(file, newFile, options, node);
           return;
         }
         if ([options.format, options.dialect, options.profile].some((option) => option !== undefined))
           command.error('error: --format, --dialect and --profile require two files', { exitCode: EXIT_USAGE });
         if (file === undefined) return compareNodes(context, options);
         await context.clusterStatus();
-        const plan = await planConf(node, requestFrom(file));
+        const plan = await testPlannedLinks(node, await planConf(node, requestFrom(file)));
+        requireQuorum(plan);
         answer(options, plan, formatPlan(plan));
       },
     );
@@ -153,13 +164,20 @@ const requestFrom = (file: string): PlanRequest => ({
   editedMs: file === STDIN ? null : statSync(file).mtimeMs,
 });
 
+function requireQuorum({ quorumLoss, warnings }: ApplyPlan): void {
+  if (quorumLoss !== undefined)
+    throw new Error([`Nothing was changed. ${refuseQuorumLoss(quorumLoss)}`, ...warnings].join('\n'));
+}
+
 /** Shows the plan, asks, applies, and asks for the confirmation. */
 async function apply(context: PvecmContext, request: PlanRequest, options: ApplyOptions): Promise<void> {
   const { node } = context;
   await context.clusterStatus();
-  const plan = await planConf(node, request).catch((error: unknown) => {
+  const untested = await planConf(node, request).catch((error: unknown) => {
     throw error instanceof RefusedByNode ? new Error(`${messageOf(error)}. Nothing was changed.`) : error;
   });
+  const plan = await testPlannedLinks(node, untested);
+  if (options.allowQuorumLoss !== true) requireQuorum(plan);
   if (options.dryRun === true) return answer(options, plan, formatPlan(plan));
   if (options.json !== true) print(formatPlan(plan));
   if (options.yes !== true) {
@@ -255,7 +273,7 @@ const overrideHint = (losses: readonly Loss[], command: string): string =>
 
 /** The file of an earlier version, as a change to the present one. */
 async function earlierFile(node: Node, version: string): Promise<PlanRequest> {
-  const wanted = Number(version);
+  const wanted = wholeNumber(version);
   for (const one of await endedApplies(node)) {
     const text = one.fromVersion === wanted ? one.before : one.version === wanted ? one.after : null;
     if (text === null) continue;

@@ -30,7 +30,8 @@ export function haText(state: HaState): string {
       return `${id} (${agent}) ${resets}${runsOn === null ? ', stopped' : `, monitored by ${runsOn}`}`;
     }),
     ...fencing.resets.map(
-      ({ atMs, node, state: reset }) => `${node} ${FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
+      ({ atMs, isConfirmation, node, state: reset }) =>
+        `${node} ${isConfirmation ? 'was confirmed as off' : FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
     ),
   ]
     .filter((line) => line !== '')

@@ -40,6 +40,7 @@ export async function observeNodes(node: Node, state: NodeState, isFullCheck: bo
         members,
         hasAgent: true,
         usesCorosync: own.engine.engine === 'corosync',
+        conf: node.files.readConf(),
         mayHaveLinkDown: true,
       };
       const isSelf = member.nodeId === self;

@@ -241,9 +241,8 @@ function addRejoin(program: Command, context: PvecmContext): void {
 
 function readOffer(text: string): OwnAddress[] {
   return text.split(',').map((one) => {
-    const [address = '', prefix = ''] = one.split('/');
-    if (address !== '' && /^[0-9]{1,3}$/.test(prefix) && Number(prefix) <= 128)
-      return { address, prefix: Number(prefix) };
+    const [, address = '', prefix = ''] = /^([^/]+)\/([0-9]{1,3})$/.exec(one) ?? [];
+    if (address !== '' && Number(prefix) <= 128) return { address, prefix: Number(prefix) };
     throw new InvalidArgumentError(`"${one}" is not an address in CIDR notation, such as 10.0.0.2/24.`);
   });
 }

@@ -1,4 +1,5 @@
 /** The transport, timers and links that each engine uses where the file leaves them out. */
+import { holdsForAll, requiresEncryption, type Builds } from './builds.ts';
 import { lookupTable } from '../lookup-table.ts';
 import { type CorosyncConf, model, wholeNumber } from './model.ts';
 import { type ConfDocument, entryAt } from './syntax.ts';
@@ -196,13 +197,21 @@ const WITHOUT_KNET: Readonly<Record<string, Readonly<Record<string, string>>>> =
 const ofTransport = (dialect: Dialect, transport: string): Readonly<Record<string, string>> =>
   (dialect === 'corosync3' ? WITHOUT_KNET[transport] : undefined) ?? {};
 
+const ENCRYPTING: Readonly<Record<string, string>> = {
+  'totem.secauth': 'on',
+  'totem.crypto_cipher': 'aes256',
+  'totem.crypto_hash': 'sha256',
+};
+
 export const standardOf = (
   { section, name, standard }: KeyFact,
   dialect: Dialect,
   transport = 'knet',
+  builds?: Builds,
 ): string | null => {
   const path = `${section}.${name}`;
-  return OTHER_STANDARDS[dialect]?.[path] ?? ofTransport(dialect, transport)[path] ?? standard;
+  const ofBuilds = dialect === 'corosync3' && holdsForAll(builds, requiresEncryption) ? ENCRYPTING[path] : undefined;
+  return ofBuilds ?? OTHER_STANDARDS[dialect]?.[path] ?? ofTransport(dialect, transport)[path] ?? standard;
 };
 
 /** A value that follows from another setting where the file does not give it. */
@@ -213,7 +222,11 @@ export interface DerivedValue {
 }
 
 /** By setting; those of a link end in its number: `totem.interface.mcastport#1`. */
-export function derivedValues(document: ConfDocument, dialect: Dialect): ReadonlyMap<string, DerivedValue> {
+export function derivedValues(
+  document: ConfDocument,
+  dialect: Dialect,
+  builds?: Builds,
+): ReadonlyMap<string, DerivedValue> {
   const conf = model(document);
   const timers = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
   const found = new Map<string, DerivedValue>();
@@ -230,7 +243,7 @@ export function derivedValues(document: ConfDocument, dialect: Dialect): Readonl
   put('totem.token_retransmit', timers.retransmit, 'totem.token');
   put('totem.hold', timers.hold, dialect === 'bundled' ? 'totem.token' : 'totem.token_retransmit');
   put('totem.consensus', timers.consensus, 'totem.token');
-  const { cipher, hash } = encryptionOf(conf.totem, dialect);
+  const { cipher, hash } = encryptionOf(conf.totem, dialect, builds);
   put('totem.crypto_cipher', cipher, 'totem.secauth');
   put('totem.crypto_hash', hash, 'totem.secauth');
   if (conf.quorum.twoNode) put('quorum.wait_for_all', 1, 'quorum.two_node');

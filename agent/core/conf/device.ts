@@ -3,7 +3,8 @@
  * vote decides which half of a divided cluster goes on. With an odd number of votes there are no halves, and a lost QDevice
  * would only cost votes: the QDevice then rests, and its section stays in the file as a comment.
  */
-import { insertAtEnd, mustBeValue, removeKey, setValue } from './edits.ts';
+import { applyKeepingComments } from './comments.ts';
+import { deletionOfLines, insertAtEnd, mustBeValue, removeKey, setValue, type TextEdit } from './edits.ts';
 import { model, type QuorumDevice } from './model.ts';
 import { remembered } from './remembered.ts';
 import { parse, sectionsAt, type ConfDocument, type Line, type Section } from './syntax.ts';
@@ -40,15 +41,15 @@ export function withDevice(text: string, host: string): string {
   ]);
 }
 
-/** Removes the QDevice, whether it votes or rests. */
+/** Removes the QDevice, whether it votes or rests. The comments in its section stay. */
 export function withoutDevice(text: string): string {
-  const document = parse(text);
-  const resting = restingLines(document);
-  const gone = new Set(resting.map(({ line }) => line));
-  for (const one of sectionsAt(document, 'quorum.device'))
-    for (const line of linesOf(document, one)) gone.add(line.line);
-  return textOf(document.lines.filter(({ line }) => !gone.has(line)));
+  const active = awake(text);
+  return applyKeepingComments(active, deletionOfDevice(active));
 }
+
+/** Deletes the section of a QDevice that votes, with its comments. */
+export const deletionOfDevice = (text: string): TextEdit[] =>
+  sectionsAt(parse(text), 'quorum.device').map(({ line, closeLine }) => deletionOfLines(line, closeLine ?? line));
 
 /** The host of a QDevice that rests, or null. */
 export function restingHost(text: string): string | null {

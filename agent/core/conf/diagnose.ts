@@ -1,8 +1,12 @@
 /** Runs all rules on a file. */
+import type { Builds } from './builds.ts';
 import { visibleText } from '../visible-text.ts';
 import { applyEdits } from './edits.ts';
+import { model } from './model.ts';
 import { remembered } from './remembered.ts';
+import { keepingComments } from './rules/report.ts';
 import { parse, parseUncached, type ConfDocument } from './syntax.ts';
+import { checkBuilds, checkParser, withoutIgnoredSections } from './rules/builds.ts';
 import { checkCharacters, explainByCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
 import { checkAddressPatterns } from './rules/address-patterns.ts';
@@ -11,6 +15,7 @@ import { checkBraces } from './rules/braces.ts';
 import { checkLines, checkNames, checkTrailing, wrongLineEnds } from './rules/lines.ts';
 import { checkRareKeys, checkDotted, checkSections } from './rules/rare-keys.ts';
 import { checkEnvironment } from './rules/environment.ts';
+import { explainByTemplate } from './rules/templates.ts';
 import { checkTimers } from './rules/timers.ts';
 import { checkTotem } from './rules/totem.ts';
 import { checkNodes } from './rules/nodes.ts';
@@ -45,7 +50,9 @@ const TIME_BOMBS = new Set([
 ]);
 
 /** Rules that need only a line and the section around it. */
-const LINE_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkTrailing, checkValues, checkSections];
+const PARSER_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkParser];
+/** Like those, but only for the sections that Corosync does not ignore. */
+const VALUE_RULES = [checkTrailing, checkValues, checkSections];
 /** Rules that need all sections in their places. */
 const FILE_RULES = [
   checkRequired,
@@ -53,6 +60,7 @@ const FILE_RULES = [
   checkAddresses,
   checkAddressPatterns,
   checkTotem,
+  checkBuilds,
   checkTimers,
   checkDotted,
   checkQuorum,
@@ -67,8 +75,8 @@ const FILE_RULES = [
 /** The fixes to try when the first fix of a finding would cause another error. */
 const fallbacksOf = new WeakMap<Diagnostic, readonly Fix[]>();
 
-/** A report for rules, and the list that it fills. */
-export function collector(): { readonly found: Diagnostic[]; readonly report: Report } {
+/** A report for rules, and the list that it fills. `text` is the file whose comments the fixes must keep. */
+export function collector(text = ''): { readonly found: Diagnostic[]; readonly report: Report } {
   const found: Diagnostic[] = [];
   const add =
     (severity: Diagnostic['severity']) =>
@@ -92,13 +100,17 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
         // Messages quote the file, which may contain characters that change the direction of the text around them.
         message: visibleText(message),
         why: visibleText(why),
-        fix,
+        fix: fix && keepingComments(text, fix),
         timeBomb: timeBomb && severity === 'error',
         ...(rejectedBy !== undefined && { rejectedBy }),
         ...(folder !== undefined && { folder }),
         ...(topic !== undefined && { topic }),
       };
-      if (fallbacks !== undefined) fallbacksOf.set(finding, fallbacks);
+      if (fallbacks !== undefined)
+        fallbacksOf.set(
+          finding,
+          fallbacks.map((fallback) => keepingComments(text, fallback)),
+        );
       found.push(finding);
     };
   const report: Report = { error: add('error'), warn: add('warning'), info: add('info') };
@@ -107,15 +119,25 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
 
 export interface DiagnoseOptions {
   readonly dialect?: Dialect;
+  readonly builds?: Builds | undefined;
   readonly environment?: Environment;
   readonly proxmox?: boolean;
   readonly pacemaker?: boolean;
   readonly hasTree?: boolean;
 }
 
+/** A node that the file removes will not read it. Where the names do not tell, every build counts. */
+function listReaders(document: ConfDocument, builds: Builds): Builds {
+  if (builds.length < 2) return builds;
+  const names = model(document).nodelist.map(({ name }) => name);
+  const listed = builds.filter(({ node }) => node === undefined || names.includes(node));
+  return listed.length > 0 && !names.includes(null) ? listed : builds;
+}
+
 function subjectOf(document: ConfDocument, options: DiagnoseOptions): Subject {
   const { dialect = 'corosync3', environment = null, proxmox = false, hasTree = dialect === 'bundled' } = options;
-  return { document, dialect, environment, proxmox, pacemaker: options.pacemaker === true, hasTree };
+  const builds = dialect === 'corosync3' ? listReaders(document, options.builds ?? []) : [];
+  return { document, dialect, builds, environment, proxmox, pacemaker: options.pacemaker === true, hasTree };
 }
 
 /** In characters. Testing a fix validates the whole file again, and the editor validates at every keystroke. */
@@ -192,23 +214,26 @@ function collectFindings(subject: Subject): Diagnostic[] {
   const found = explainByCharacters(document, runRules(subject), (text) =>
     runRules({ ...subject, document: parseUncached(text) }),
   );
-  return mergeRepeats(explainByPastedLines(document, found).sort((a, b) => a.line - b.line || a.column - b.column));
+  const explained = explainByTemplate(document, explainByPastedLines(document, found));
+  return mergeRepeats(explained.sort((a, b) => a.line - b.line || a.column - b.column));
 }
 
 function runRules(subject: Subject): Diagnostic[] {
-  const { found, report: plain } = collector();
+  const { found, report: plain } = collector(subject.document.text);
   const report = subject.dialect === 'corosync2' ? forCorosync2(plain) : plain;
   const limit = exceeded(subject.document) ?? wrongLineEnds(subject.document);
   if (limit !== null) {
     plain.error(limit);
     return found;
   }
-  for (const check of LINE_RULES) check(subject, report);
+  for (const check of PARSER_RULES) check(subject, report);
+  const asRead = { ...subject, document: withoutIgnoredSections(subject) };
+  for (const check of VALUE_RULES) check(asRead, report);
   // Other findings may only result from the broken syntax. An invisible character, or a "}" that became a name, may be its cause.
   const mayBeCause = ({ rule }: Diagnostic): boolean =>
     ['name-not-stored', 'strange-character', 'text-after-brace'].includes(rule);
   if (found.some(isSyntaxError)) return found.filter((finding) => isSyntaxError(finding) || mayBeCause(finding));
-  for (const check of FILE_RULES) check(subject, report);
+  for (const check of FILE_RULES) check(asRead, report);
   // The findings for Proxmox VE say that Corosync accepts the line, which is untrue where Corosync has an error of its own.
   const rejected = new Set(found.flatMap((finding) => (isRejection(finding) ? finding.line : [])));
   return found.filter(({ line, rejectedBy }) => rejectedBy !== 'Proxmox VE' || !rejected.has(line));
@@ -218,6 +243,7 @@ function runRules(subject: Subject): Diagnostic[] {
 const NOT_CHECKED_BY_COROSYNC = new Set([
   'address-twice',
   'address-unreachable',
+  'encryption-differs',
   'knet-mtu',
   'name-twice',
   'quorum-out-of-reach',
@@ -231,7 +257,7 @@ export const isRejection = ({ rejectedBy, rule, severity }: Diagnostic): boolean
 /** The findings that need only a line and its section, also those that `diagnose` holds back behind a syntax error. For Corosync 3. */
 export function findingsOfLines(text: string): Diagnostic[] {
   const { found, report } = collector();
-  for (const check of LINE_RULES) check(subjectOf(parse(text), {}), report);
+  for (const check of [...PARSER_RULES, ...VALUE_RULES]) check(subjectOf(parse(text), {}), report);
   return found;
 }
 
@@ -249,6 +275,7 @@ const SYNTAX_RULES = new Set([
   'file-too-large',
   'sections-too-deep',
   'strange-character',
+  'template',
 ]);
 
 const isSyntaxError = ({ rule, severity, rejectedBy }: Diagnostic): boolean =>

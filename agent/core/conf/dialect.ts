@@ -97,7 +97,14 @@ export function listProxmoxDoubts(text: string): Diagnostic[] {
   if (!mayBeFromProxmox(text)) return [];
   const document = parse(text);
   const { found, report } = collector();
-  const subject = { document, dialect: 'corosync3', environment: null, pacemaker: false, hasTree: false } as const;
+  const subject = {
+    document,
+    dialect: 'corosync3',
+    builds: [],
+    environment: null,
+    pacemaker: false,
+    hasTree: false,
+  } as const;
   checkProxmox({ ...subject, proxmox: true }, report);
   return found
     .filter(

@@ -1,4 +1,5 @@
 /** Functions for editors of corosync.conf: completion, hover texts, outline, folding, formatting and templates. */
+import { describeBuilds, requiresEncryption, type Builds } from './builds.ts';
 import { standardOf } from './defaults.ts';
 import { isFlag, type KeyFact } from './key-facts.ts';
 import { BUNDLED_KEYS, SECTIONS, isBundledKey, keyFact, keysOf } from './keys.ts';
@@ -50,6 +51,7 @@ export function completions(
   line: number,
   column: number,
   machines: readonly Machine[] = [],
+  builds: Builds = [],
 ): Completion[] {
   const document = parse(text);
   const here = (document.lines[line - 1]?.text ?? '').slice(0, column - 1);
@@ -66,7 +68,7 @@ export function completions(
     }));
     if (own.length > 0) return own;
     const fact = keyFact(section.path, key);
-    return fact === null ? [] : values(fact, transportOf(document));
+    return fact === null ? [] : values(fact, transportOf(document), builds);
   }
   // After a complete name only ":" or "{" may follow: a completion would insert a second name on Enter.
   if (/[{}#]/.test(here) || /[ \t]/.test(here.trimStart())) return [];
@@ -86,11 +88,20 @@ const parentOf = (path: string): string => path.split('.').slice(0, -1).join('.'
 
 const transportOf = (document: ConfDocument): string => entryAt(document, 'totem', 'transport')?.value ?? 'knet';
 
-function values(fact: KeyFact, transport: string): Completion[] {
+/** The values of a choice that all these builds accept. */
+export function listChoices({ name, section, type }: KeyFact, builds: Builds = []): readonly string[] {
+  const isRefused = (value: string): boolean =>
+    name === 'transport'
+      ? value !== 'knet' && builds.some(({ hasUdpu }) => !hasUdpu)
+      : /^(secauth off|crypto_(cipher|hash) none)$/.test(`${name} ${value}`) && builds.some(requiresEncryption);
+  return type.kind === 'choice' ? type.values.filter((value) => section !== 'totem' || !isRefused(value)) : [];
+}
+
+function values(fact: KeyFact, transport: string, builds: Builds): Completion[] {
   const { type } = fact;
-  const standard = standardOf(fact, 'corosync3', transport);
+  const standard = standardOf(fact, 'corosync3', transport, builds);
   if (type.kind === 'choice') {
-    return type.values.map((value) => ({
+    return listChoices(fact, builds).map((value) => ({
       label: value,
       detail: value === standard ? 'the default' : '',
       insert: value,
@@ -117,16 +128,20 @@ function effectWords({ section, name, effect }: KeyFact): string {
     : 'Corosync applies changes to this option without a restart. The bundled engine requires a restart on every node.';
 }
 
-function defaultWords(fact: KeyFact, transport: string): string {
-  const standard = standardOf(fact, 'corosync3', transport);
+function defaultWords(fact: KeyFact, transport: string, builds: Builds): string {
+  const standard = standardOf(fact, 'corosync3', transport, builds);
   const bundled = standardOf(fact, 'bundled', transport);
   if (standard === null) return '';
-  const isOther = isBundledKey(`${fact.section}.${fact.name}`) && bundled !== standard;
+  const encrypting = builds.filter(requiresEncryption);
+  const newer = standardOf(fact, 'corosync3', transport, encrypting);
+  if (encrypting.length > 0 && newer !== standard)
+    return `Default: ${standard}, with ${describeBuilds(encrypting)} ${newer}.`;
+  const isOther = builds.length === 0 && isBundledKey(`${fact.section}.${fact.name}`) && bundled !== standard;
   return `Default: ${standard}${isOther ? `, with the bundled engine ${bundled}` : ''}.`;
 }
 
 /** The explanation of the key or section at this position, or null. */
-export function hover(text: string, line: number, column: number): Hover | null {
+export function hover(text: string, line: number, column: number, builds: Builds = []): Hover | null {
   const document = parse(text);
   const inside = (range: Range): boolean => range.line === line && column >= range.column && column <= range.endColumn;
   for (const section of allSections(document.root)) {
@@ -138,7 +153,12 @@ export function hover(text: string, line: number, column: number): Hover | null 
     if (entry === undefined || (!inside(nameRange(entry)) && !inside(valueRange(entry)))) continue;
     const fact = keyFact(section.path, entry.name);
     if (fact === null) return null;
-    const parts = [fact.about, allowed(fact), defaultWords(fact, transportOf(document)), effectWords(fact)];
+    const parts = [
+      fact.about,
+      allowed(fact, builds),
+      defaultWords(fact, transportOf(document), builds),
+      effectWords(fact),
+    ];
     return {
       title: `${section.path}.${entry.name}`,
       body: parts.filter((part) => part !== '').join(' '),
@@ -148,8 +168,9 @@ export function hover(text: string, line: number, column: number): Hover | null 
   return null;
 }
 
-function allowed({ type }: KeyFact): string {
-  if (type.kind === 'choice') return `One of: ${type.values.join(', ')}.`;
+function allowed(fact: KeyFact, builds: Builds): string {
+  const { type } = fact;
+  if (type.kind === 'choice') return `One of: ${listChoices(fact, builds).join(', ')}.`;
   if (type.kind === 'number') return `A whole number${type.max > 1_000_000 ? '' : ` from ${type.min} to ${type.max}`}.`;
   return '';
 }

@@ -1,5 +1,6 @@
 /** Edits of a corosync.conf. Each changes only the lines it is about; comments, order and spacing stay. */
 import { type Result, err, ok } from '../result.ts';
+import { applyKeepingComments, findComment } from './comments.ts';
 import { type ConfAddress, linkOfKey, nodeOf, wholeNumber, linksOf } from './model.ts';
 import {
   type ConfDocument,
@@ -11,39 +12,15 @@ import {
   sectionsAt,
   valueRange,
 } from './syntax.ts';
+import { applyEdits, type TextEdit } from './text-edits.ts';
 
-/** 1-based; the end is exclusive. An edit of no width inserts. */
-export interface TextEdit {
-  readonly line: number;
-  readonly column: number;
-  readonly endLine: number;
-  readonly endColumn: number;
-  readonly text: string;
-}
+export { applyEdits, type TextEdit } from './text-edits.ts';
 
 export interface NewNode {
   readonly nodeId: number;
   readonly name: string;
   readonly votes: number;
   readonly addresses: readonly ConfAddress[];
-}
-
-/** Applies edits that do not overlap, given in any order. Positions outside the text count as its end. */
-export function applyEdits(text: string, edits: readonly TextEdit[]): string {
-  const starts = [0];
-  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) starts.push(at + 1);
-  const offset = (line: number, column: number): number => {
-    const start = starts[line - 1] ?? text.length;
-    const end = starts[line] === undefined ? text.length : (starts[line] ?? 1) - 1;
-    return Math.min(start + column - 1, Math.max(start, end));
-  };
-  const placed = edits.map((edit) => ({
-    from: offset(edit.line, edit.column),
-    to: edit.endLine > starts.length ? text.length : offset(edit.endLine, edit.endColumn),
-    text: edit.text,
-  }));
-  placed.sort((a, b) => b.from - a.from || b.to - a.to);
-  return placed.reduce((before, { from, to, text: insert }) => before.slice(0, from) + insert + before.slice(to), text);
 }
 
 /** Sets one key; null when there is no section at `path`. */
@@ -64,7 +41,9 @@ export function setInSection(text: string, section: Section, name: string, given
   const { line, valueColumn } = entry;
   if (entry.value !== '') {
     const endColumn = valueColumn + entry.value.length;
-    return applyEdits(text, [{ line, column: valueColumn, endLine: line, endColumn, text: value }]);
+    // A new value with a comment comes from a field in which the user is editing that comment.
+    const apply = findComment(`${name}: ${value}`) === null ? applyKeepingComments : applyEdits;
+    return apply(text, [{ line, column: valueColumn, endLine: line, endColumn, text: value }]);
   }
   // For `key:` without a value, add the blank between them too.
   const present = (text.split('\n')[line - 1] ?? '').replace(/\r$/, '');
@@ -135,21 +114,20 @@ export function removeNode(text: string, nodeId: number): Result<string, string>
   return section === undefined ? err(`there is no node with nodeid ${nodeId}`) : removeSection(text, section);
 }
 
-/** Removes a section of this text with everything in it. */
+/** Removes a section of this text with everything in it but its comments. */
 export function removeSection(text: string, section: Section): Result<string, string> {
-  const document = parse(text);
-  if (section.closeLine === null) return err('its section is not closed: add the missing "}"');
-  let from = section.line;
-  const before = document.lines[from - 2];
-  const after = document.lines[section.closeLine];
+  return section.closeLine === null
+    ? err('its section is not closed: add the missing "}"')
+    : ok(applyKeepingComments(text, deletionOfSection(parse(text), section)));
+}
+
+/** Deletes a section with its comments. Empty for one that is not closed. */
+export function deletionOfSection({ lines }: ConfDocument, { line, closeLine }: Section): TextEdit[] {
+  if (closeLine === null) return [];
+  const after = lines[closeLine]?.kind;
   // Between two sections, remove one of the empty lines too.
-  if (before?.kind === 'blank' && (after?.kind === 'blank' || after?.kind === 'close')) from -= 1;
-  return ok(
-    document.lines
-      .filter((line) => line.line < from || line.line > (section.closeLine ?? 0))
-      .map((line) => line.text)
-      .join('\n'),
-  );
+  const isSpaced = lines[line - 2]?.kind === 'blank' && (after === 'blank' || after === 'close');
+  return [deletionOfLines(isSpaced ? line - 1 : line, closeLine)];
 }
 
 export interface NewConfOptions {
@@ -282,7 +260,7 @@ export function removeLink(text: string, link: number): Result<string, string> {
   const addresses = nodes.flatMap(({ entries }) => entries.filter(({ name }) => linkOfKey(name) === link));
   const sections = interfacesOf(text, link);
   return ok(
-    applyEdits(text, [
+    applyKeepingComments(text, [
       ...addresses.map(({ line }) => deletionOfLines(line)),
       ...sections.flatMap(({ line, closeLine }) => (closeLine === null ? [] : [deletionOfLines(line, closeLine)])),
     ]),
@@ -359,7 +337,7 @@ export const removeKey = (text: string, path: string, name: string): string =>
 /** Removes every line of a key from these sections of this text. */
 export function removeKeyFrom(text: string, sections: readonly Section[], name: string): string {
   const entries = sections.flatMap((section) => section.entries);
-  return applyEdits(
+  return applyKeepingComments(
     text,
     entries.filter((entry) => entry.name === name).map(({ line }) => deletionOfLines(line)),
   );

@@ -1,4 +1,5 @@
 /** How the packets of a cluster are protected: one choice, spread over three keys. */
+import { holdsForAll, requiresEncryption, type Builds } from './builds.ts';
 import { setValue } from './edits.ts';
 import { model, type CorosyncConf } from './model.ts';
 import type { Dialect } from './rules/report.ts';
@@ -8,9 +9,11 @@ import { parse } from './syntax.ts';
 export function encryptionOf(
   { secauth, cryptoCipher, cryptoHash }: CorosyncConf['totem'],
   dialect: Dialect = 'corosync3',
+  builds?: Builds,
 ): { readonly cipher: string; readonly hash: string } {
   // Corosync 2 encrypts unless it is told otherwise (totem_get_crypto in exec/totemconfig.c of 2.4).
-  const on = dialect === 'corosync2' ? secauth !== 'off' : secauth === 'on';
+  const byDefault = dialect === 'corosync3' && holdsForAll(builds, requiresEncryption) ? 'on' : 'off';
+  const on = dialect === 'corosync2' ? secauth !== 'off' : (secauth ?? byDefault) === 'on';
   const hash = dialect === 'corosync2' ? 'sha1' : 'sha256';
   return { cipher: cryptoCipher ?? (on ? 'aes256' : 'none'), hash: cryptoHash ?? (on ? hash : 'none') };
 }
@@ -18,10 +21,22 @@ export function encryptionOf(
 /** KNET_MIN_KEY_LEN, in bytes. Corosync does not start with a shorter key. */
 export const MIN_KEY_LENGTH = 128;
 
+export const AUTHKEY = '/etc/corosync/authkey';
+
+/** The file from which the key is read. Null without encryption and authentication, and with an inline key. */
+export function keyFileInUse(text: string): string | null {
+  const { totem } = model(parse(text));
+  return protectionOf(text) === 'none' ? null : (totem.keyFile ?? (totem.key === null ? AUTHKEY : null));
+}
+
+/** Only then can an apply replace that file safely: neither the running engine nor a rollback reads it. */
+export const startsToUseAuthkey = ({ after, before }: { readonly before: string; readonly after: string }): boolean =>
+  keyFileInUse(after) === AUTHKEY && keyFileInUse(before) !== AUTHKEY;
+
 export type Protection = 'encrypted' | 'signed' | 'none';
 
-export function protectionOf(text: string): Protection {
-  const { cipher, hash } = encryptionOf(model(parse(text)).totem);
+export function protectionOf(text: string, builds?: Builds): Protection {
+  const { cipher, hash } = encryptionOf(model(parse(text)).totem, 'corosync3', builds);
   return cipher !== 'none' ? 'encrypted' : hash !== 'none' ? 'signed' : 'none';
 }
 

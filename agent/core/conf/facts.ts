@@ -1,4 +1,5 @@
 /** The facts that are known about a cluster while its corosync.conf is edited. No rule draws a conclusion from a missing fact. */
+import type { Builds } from './builds.ts';
 import type { Votes } from '../quorum/failures.ts';
 import type { Dialect } from './rules/report.ts';
 import type { FencingSetup } from './watchdogs/fencing-setup.ts';
@@ -44,6 +45,8 @@ export interface ConfFacts {
   /** `running` is a new design that no cluster has ever run, so its nodes can change freely. */
   readonly isDesign?: boolean;
   readonly dialect: Dialect;
+  /** With `corosync3`: the builds that will read the file. */
+  readonly builds?: Builds | undefined;
   /** The nodes have our agent and its /etc/pve. */
   readonly hasTree: boolean;
   /** The cluster belongs to Proxmox VE. */

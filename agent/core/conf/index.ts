@@ -1,6 +1,7 @@
 /** The language of corosync.conf. Pure: the same code runs on a node, in the app and in the page. */
 export { networkOf, plainAddress } from './address.ts';
 export type { Advice } from './advice/advice.ts';
+export type { Builds } from './builds.ts';
 export { cmapOf, multicastGroup } from './cmap.ts';
 export {
   ACK_PORT,
@@ -25,6 +26,7 @@ export {
   foldings,
   format,
   hover,
+  listChoices,
   outline,
   TEMPLATES,
   type Completion,

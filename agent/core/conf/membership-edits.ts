@@ -1,10 +1,10 @@
 /** Finds the edits of a draft that need a procedure on a running cluster, and merges the draft after that procedure has run. */
-import type { Result } from '../result.ts';
-import { fitExpectedVotes, withoutDevice } from './device.ts';
+import { ok, type Result } from '../result.ts';
+import { deletionOfDevice, fitExpectedVotes } from './device.ts';
 import { editOf } from './difference.ts';
-import { insertAtEnd, removeKey, removeSection, setValue } from './edits.ts';
+import { applyEdits, deletionOfSection, insertAtEnd, removeKey, setValue } from './edits.ts';
 import { fitDeviceVotes } from './fit-quorum.ts';
-import { mergeConf, type Conflict, type Side } from './merge.ts';
+import { keepMergedComments, mergeConf, type Conflict, type Side } from './merge.ts';
 import { linkOfKey, model, type ConfNode, type QuorumDevice } from './model.ts';
 import { nodeSetting, withTyped } from './setting-edits.ts';
 import { allSections, entryAt, parse, sectionsAt, type Section } from './syntax.ts';
@@ -36,11 +36,13 @@ const findIndex = (text: string, node: ConfNode): number =>
 const findSection = (text: string, node: ConfNode): Section | undefined =>
   sectionsAt(parse(text), 'nodelist.node')[findIndex(text, node)];
 
+/** Its comments go with it. */
 function dropNode(text: string, node: ConfNode): string {
   const section = findSection(text, node);
-  const removed = section === undefined ? null : removeSection(text, section);
-  return removed?.ok === true ? removed.value : text;
+  return section === undefined ? text : applyEdits(text, deletionOfSection(parse(text), section));
 }
+
+const dropDevice = (text: string): string => applyEdits(text, deletionOfDevice(text));
 
 function copyComments(draft: string, from: Section, text: string, into: Section | undefined): string {
   const lines = parse(draft).lines.slice(from.line, from.closeLine ?? from.line);
@@ -123,12 +125,14 @@ export function mergeDraft(
     if (edit.kind === 'remove-node' && findIndex(present, edit.node) < 0) {
       base = dropNode(base, edit.node);
     } else if (edit.kind === 'add-qdevice' && hasDevice) {
-      ours = withoutDevice(ours);
+      ours = dropDevice(ours);
       copies.push((merged) => copyDeviceSettings(draft, merged));
     } else if (edit.kind === 'remove-qdevice' && !hasDevice) {
-      base = withoutDevice(base);
+      base = dropDevice(base);
     }
   }
   const merged = mergeConf(base, ours, present, winner);
-  return merged.ok ? { ...merged, value: copies.reduce((text, copy) => copy(text), merged.value) } : merged;
+  if (!merged.ok) return merged;
+  const complete = copies.reduce((text, copy) => copy(text), merged.value);
+  return ok(keepMergedComments(origin, draft, present, complete));
 }

@@ -5,7 +5,9 @@
  */
 import { diff3Merge } from 'node-diff3';
 import { err, ok, type Result } from '../result.ts';
-import { configVersionOf, setConfigVersion } from './edits.ts';
+import { countComments, keepComments } from './comments.ts';
+import { applyEdits, configVersionOf, setConfigVersion } from './edits.ts';
+import { editsBetween } from './line-changes.ts';
 import { parse, type Entry, type Line, type Section } from './syntax.ts';
 
 export interface Conflict {
@@ -51,7 +53,26 @@ export function mergeConf(
   if (text === null) return err([...keys.ofBoth.values()].map((key) => conflictOf(key, key)));
   const lost = differing(keysIn(text), keys.wanted);
   if (lost.length > 0) return err([keys.conflicts, collisions].find((some) => some.length > 0) ?? lost);
-  return ok(highest === 0 ? text : setConfigVersion(text, highest + 1));
+  return ok(keepMergedComments(base, ours, theirs, highest === 0 ? text : setConfigVersion(text, highest + 1)));
+}
+
+/** A conflict is about values, so the comments of the side that loses it stay. Only a side that deletes a comment removes it. */
+export function keepMergedComments(base: string, ours: string, theirs: string, merged: string): string {
+  const inBase = countComments(base);
+  const inOurs = countComments(ours);
+  const inTheirs = countComments(theirs);
+  const wanted: typeof inBase = (comment) => {
+    const was = inBase(comment);
+    const our = inOurs(comment);
+    const their = inTheirs(comment);
+    return Math.min(our + their - was, Math.max(our, their));
+  };
+  return [ours, theirs].reduce((text, side) => {
+    const edits = editsBetween(side, text);
+    const inMerged = countComments(text);
+    const kept = keepComments(side, edits, (comment) => wanted(comment) - inMerged(comment));
+    return kept.length === edits.length ? text : applyEdits(side, kept);
+  }, merged);
 }
 
 /** A key of the file. Its last entry is in effect. */
@@ -156,8 +177,14 @@ function joinNeighbours(
   const isRewritten = (line: Line): boolean =>
     line.kind === 'comment' && changes(first, line.text) && changes(second, line.text);
   if (was.some(isRewritten)) return null;
-  const names = new Set([...first, ...second].map(nameOf));
-  return [...names].flatMap((name) => named(changes(first, name) ? first : second, name).map(({ text }) => text));
+  const names = [...new Set(first.map(nameOf))];
+  // A comment stays above the line that it explains.
+  for (const [index, line] of [...second.entries()].toReversed()) {
+    if (names.includes(nameOf(line))) continue;
+    const below = second[index + 1];
+    names.splice(below === undefined ? names.length : names.indexOf(nameOf(below)), 0, nameOf(line));
+  }
+  return names.flatMap((name) => named(changes(first, name) ? first : second, name).map(({ text }) => text));
 }
 
 /**

@@ -26,7 +26,7 @@ function findKnownCause(problem: Problem): string | null {
   const { rule, topic } = problem;
   if (isAboutStall(problem) || rule === 'timer-very-long') return 'token';
   if (['crypto-needs-knet', 'links-need-knet', 'transport-not-knet'].includes(rule)) return 'transport';
-  if (rule === 'worse-security' || rule === 'no-crypto') return 'encryption';
+  if (['worse-security', 'no-crypto', 'encryption-differs'].includes(rule)) return 'encryption';
   return topic === 'nodeid' || rule === 'member-renumbered' || rule === 'nodeid-missing' ? 'nodeid' : null;
 }
 
@@ -50,7 +50,8 @@ function haveOneCause(a: Problem, b: Problem): boolean {
 
 /** Repeats of one fix that change only their own lines are made together. Any other fix may change the remaining problems. */
 function mergeFixes(members: readonly Problem[]): Fix | null {
-  const first = members.find(({ fix }) => fix);
+  // The other problems of such a line may exist only because its comment is read as part of the value.
+  const first = members.find(({ fix, rule }) => fix && rule === 'trailing-comment') ?? members.find(({ fix }) => fix);
   if (!first?.fix) return null;
   const repeats = new Map(
     members.flatMap((member) => (member.message === first.message ? [[member.line, member.fix]] : [])),

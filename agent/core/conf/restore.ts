@@ -1,10 +1,12 @@
 /** Finds the change of a draft that causes a finding, and the fix that takes it back. */
 import { counted } from '../counted.ts';
+import { applyKeepingComments, countComments, findComment } from './comments.ts';
 import type { Change, Edit } from './difference.ts';
 import { findNewError, type DiagnoseOptions } from './diagnose.ts';
 import {
   applyEdits,
   deletionOfLines,
+  deletionOfSection,
   interfacesOf,
   removeKeyFrom,
   setInSection,
@@ -13,7 +15,7 @@ import {
 } from './edits.ts';
 import { editsBetween } from './line-changes.ts';
 import { linksOf, model, type ConfNode } from './model.ts';
-import { type Fix, removingLines } from './rules/report.ts';
+import { type Fix, keepingComments, removingLines } from './rules/report.ts';
 import { entryAt, parse, print, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
 
 /** `node`: one of the nodelist of this document's model, or an equal one. */
@@ -41,11 +43,25 @@ function keyEdits(
 
 const fixOf = (title: string, edits: readonly TextEdit[]): Fix | null => (edits.length === 0 ? null : { title, edits });
 
-/** Copies a section of the running file to the end of a section of the draft. */
-function copied(before: ConfDocument, section: Section | undefined, into: Section | undefined): TextEdit[] {
+/** Copies a section of the running file to the end of a section of the draft. The comments that its removal left behind return into it. */
+function copied({ before, after }: Edit, section: Section | undefined, into: Section | undefined): TextEdit[] {
   if (!section?.closeLine || !into?.closeLine) return [];
   const lines = before.lines.slice(section.line - 1, section.closeLine);
-  return [insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join(''))];
+  const countBefore = countComments(before.text);
+  const countAfter = countComments(after.text);
+  const loose = after.lines
+    .slice(into.line, into.closeLine)
+    .filter(({ line }) => !into.sections.some((inner) => inner.line < line && line < (inner.closeLine ?? Infinity)));
+  const leftovers = lines.flatMap(({ text }) => {
+    const comment = findComment(text);
+    if (comment === null || countAfter(comment) < countBefore(comment)) return [];
+    const index = loose.findIndex((line) => line.text.trim() === comment.text);
+    return index < 0 ? [] : loose.splice(index, 1);
+  });
+  return [
+    ...leftovers.map(({ line }) => deletionOfLines(line)),
+    insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join('')),
+  ];
 }
 
 /** Copies the line of the running file. Editing the text once for each of 32 nodes would be too slow for every key. */
@@ -56,7 +72,8 @@ function copiedAddress({ node, link }: Extract<Change, { kind: 'address' }>, { b
 }
 
 /** Undoing the addition or removal of a link must also restore its interface section and rrp_mode. */
-function restoreLinkSettings(link: number, { before, after }: Edit): TextEdit[] {
+function restoreLinkSettings(link: number, edit: Edit): TextEdit[] {
+  const { before, after } = edit;
   const hadLink = linksOf(before).includes(link);
   if (hadLink === linksOf(after).includes(link)) return [];
   const [totem] = sectionsAt(after, 'totem');
@@ -64,14 +81,11 @@ function restoreLinkSettings(link: number, { before, after }: Edit): TextEdit[] 
   const present = interfacesOf(after.text, link);
   const mode = entryAt(before, 'totem', 'rrp_mode')?.value ?? null;
   return [
-    ...(present.length === 0 ? old.flatMap((section) => copied(before, section, totem)) : []),
-    ...(old.length === 0 && !hadLink ? present.flatMap(deletionOfSection) : []),
+    ...(present.length === 0 ? old.flatMap((section) => copied(edit, section, totem)) : []),
+    ...(old.length === 0 && !hadLink ? present.flatMap((section) => deletionOfSection(after, section)) : []),
     ...keyEdits(after, totem, 'rrp_mode', mode),
   ];
 }
-
-const deletionOfSection = ({ line, closeLine }: Section): TextEdit[] =>
-  closeLine === null ? [] : [deletionOfLines(line, closeLine)];
 
 /** Null where no small edit takes the change back. A link returns on all its nodes, and all ids return together. */
 function restoring(change: Change, edit: Edit): Fix | null {
@@ -97,7 +111,7 @@ function restoring(change: Change, edit: Edit): Fix | null {
     case 'node-removed':
       return fixOf(
         `Restore ${change.node.name ?? 'the node'}`,
-        copied(before, sectionOfNode(before, change.node), sectionsAt(after, 'nodelist').at(-1)),
+        copied(edit, sectionOfNode(before, change.node), sectionsAt(after, 'nodelist').at(-1)),
       );
     case 'node-added': {
       const section = sectionOfNode(after, change.node);
@@ -119,7 +133,8 @@ function restoring(change: Change, edit: Edit): Fix | null {
   }
 }
 
-function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, after }: Edit): Fix | null {
+function restoringValue(change: Extract<Change, { kind: 'value' }>, edit: Edit): Fix | null {
+  const { before, after } = edit;
   const { section: path, name, before: was, after: is, at } = change;
   const sections = sectionsAt(after, path);
   if (is !== null) {
@@ -128,10 +143,7 @@ function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, af
   }
   if (sections.length === 1) return fixOf(`Restore "${name}: ${was}"`, keyEdits(after, sections[0], name, was));
   return path.startsWith('quorum.device') && sectionsAt(after, 'quorum.device').length === 0
-    ? fixOf(
-        'Restore the QDevice',
-        copied(before, sectionsAt(before, 'quorum.device')[0], sectionsAt(after, 'quorum')[0]),
-      )
+    ? fixOf('Restore the QDevice', copied(edit, sectionsAt(before, 'quorum.device')[0], sectionsAt(after, 'quorum')[0]))
     : null;
 }
 
@@ -148,8 +160,11 @@ function restoringAll(causes: readonly Change[], edit: Edit): Fix | null {
   }
   // All node IDs return with each of their changes.
   const distinct = new Map(edits.map((part) => [JSON.stringify(part), part]));
-  const restored = applyEdits(after.text, [...distinct.values()]);
-  return fixOf('Undo the changes that cause this problem', editsBetween(after.text, restored));
+  const restored = applyKeepingComments(after.text, [...distinct.values()]);
+  const undoesOthers =
+    causes.some(isOfQuorum) && edit.changes.some((change) => isOfQuorum(change) && !causes.includes(change));
+  const title = `Undo the changes that cause this problem${undoesOthers ? ', and all in the quorum section' : ''}`;
+  return fixOf(title, editsBetween(after.text, restored));
 }
 
 /** Each try reads a file, and the editor asks at every keystroke. */
@@ -172,7 +187,8 @@ export function causeAmong(
     const subject = change.kind === 'address' ? `link ${change.link}` : change;
     return !subjects.has(subject) && subjects.add(subject);
   });
-  const evaluate = (fix: Fix | null) => {
+  const evaluate = (plain: Fix | null) => {
+    const fix = plain && keepingComments(edit.after.text, plain);
     const undone = fix && parse(applyEdits(print(edit.after), fix.edits));
     return { fix, undone, relief: undone === null ? 0 : relief(undone) };
   };

@@ -13,6 +13,7 @@ import { checkProfile, type ProfileId } from './profiles.ts';
 import { isFileWarning } from './refusals/file-warnings.ts';
 import type { Diagnostic, Environment } from './rules/report.ts';
 import { parse } from './syntax.ts';
+import { listUpgradeWarnings } from './upgrade.ts';
 import { checkVersionStep } from './version-step.ts';
 import { checkDependentTimers } from './watchdogs/dependent-timers.ts';
 import { buildTimeline, type FailureTimeline } from './watchdogs/failure-timeline.ts';
@@ -84,6 +85,8 @@ function listDoubts(text: string, { dialect, proxmox }: ReviewFacts, found: read
   const ofProxmox = proxmox === true ? [] : listProxmoxDoubts(text);
   return [
     ...(ofThree === null ? [] : [ofThree]),
+    // Their fix would break a cluster that does run Corosync 2.
+    ...(dialect === 'corosync2' ? listUpgradeWarnings(text).map((warning) => ({ ...warning, fix: null })) : []),
     ...noteKeptDialect(text, dialect),
     ...ofProxmox.filter(({ line }) => !found.some((problem) => problem.severity === 'error' && problem.line === line)),
   ];

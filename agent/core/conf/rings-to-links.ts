@@ -3,7 +3,9 @@
  * Corosync 3.
  */
 import { type Result, err, ok } from '../result.ts';
-import { deletionOfLines, type TextEdit, applyEdits, setInSection, setValue } from './edits.ts';
+import { familyOf } from './address.ts';
+import { applyKeepingComments } from './comments.ts';
+import { deletionOfLines, type TextEdit, applyEdits, indentStep, setInSection, setValue } from './edits.ts';
 import { encryptionOf } from './encryption.ts';
 import { linksOf, model, nodeOf } from './model.ts';
 import { listed } from './named-node.ts';
@@ -31,22 +33,35 @@ export interface Converted {
 
 /** Keys of an interface section that have no effect with a nodelist and knet. */
 const NO_EFFECT = new Set(['bindnetaddr', 'mcastaddr', 'broadcast', 'ttl']);
-const MAX_KNET_NODE_ID = 65_535;
+export const MAX_KNET_NODE_ID = 65_535;
 
 /**
  * Changes only the lines that the conversion needs, or says why it is not possible. `from` is the program that reads the file now:
  * the result has the encryption that this program uses.
  */
 export function rrpToKnet(text: string, from: Dialect = 'corosync2'): Result<Converted, string> {
-  const document = parse(text);
-  const { nodelist, quorum, totem } = model(document);
+  const moved = convertTransport(text, from);
+  if (!moved.ok) return moved;
+  const notes = [...moved.value.notes];
+  let made = keepEncryption(moved.value.text, from, notes);
+  if (model(parse(text)).quorum.provider === null) {
+    made = setValue(made, 'quorum', 'provider', 'corosync_votequorum');
+    notes.push('A quorum provider is added, so the cluster now needs a majority of the votes.');
+  }
+  return made === text ? err('the file has no Corosync 2 settings') : ok({ text: made, notes });
+}
+
+/** Keeps the addresses, votes and comments, and leaves the encryption settings alone. */
+export function convertTransport(text: string, from: Dialect): Result<Converted, string> {
+  const notes: string[] = [];
+  const document = parse(listMembersAsNodes(text, notes));
+  const { nodelist, totem } = model(document);
   if (nodelist.length === 0) return err('the file has no nodelist, so its nodes and their addresses are unknown');
   const links = linksOf(document);
   const ring = totem.interfaces.find(
     ({ ringNumber }) => ringNumber !== null && !links.includes(ringNumber),
   )?.ringNumber;
   if (ring !== undefined) return err(`knet needs a ring${ring}_addr for every node, or ring ${ring} would be lost`);
-  const notes: string[] = [];
   let made = replaceRingKeys(document, notes);
   if (made === text && from !== 'corosync2') return err('the file already uses knet');
   if (totem.transport === null && from === 'corosync2')
@@ -55,12 +70,33 @@ export function rrpToKnet(text: string, from: Dialect = 'corosync2'): Result<Con
     made = setValue(made, 'totem', 'link_mode', 'active');
     notes.push('"link_mode: active" is added, so that all links continue to carry traffic.');
   }
-  made = completeNodes(keepEncryption(made, from, notes), notes);
-  if (quorum.provider === null) {
-    made = setValue(made, 'quorum', 'provider', 'corosync_votequorum');
-    notes.push('A quorum provider is added, so the cluster now needs a majority of the votes.');
+  const hasHostNames = nodelist.some(({ addresses }) => addresses.some(({ address }) => familyOf(address) === null));
+  const resolvesToIpv4 = from === 'corosync2' || (from !== 'bundled' && totem.transport === 'udp');
+  if (hasHostNames && resolvesToIpv4 && totem.ipVersion === null) {
+    made = setValue(made, 'totem', 'ip_version', 'ipv4');
+    notes.push('"ip_version: ipv4" is added, because knet would prefer the IPv6 address of a host name.');
   }
-  return made === text ? err('the file has no Corosync 2 settings') : ok({ text: made, notes });
+  return ok({ text: completeNodes(made, notes), notes });
+}
+
+/** Old udpu files have no nodelist, and list the nodes in the same order in each interface section. */
+function listMembersAsNodes(text: string, notes: string[]): string {
+  const document = parse(text);
+  const rings = sectionsAt(document, 'totem.interface').map(({ entries, sections }) => ({
+    link: entries.findLast(({ name }) => name === 'ringnumber')?.value ?? '0',
+    addresses: sections.flatMap((member) => member.entries.filter(({ name }) => name === 'memberaddr')),
+  }));
+  const count = rings[0]?.addresses.length ?? 0;
+  const isComplete = count > 0 && rings.every(({ addresses }) => addresses.length === count);
+  if (!isComplete || sectionsAt(document, 'nodelist').length > 0) return text;
+  const step = indentStep(document);
+  const nodes = Array.from({ length: count }, (_, index) => [
+    `${step}node {`,
+    ...rings.map(({ addresses, link }) => `${step}${step}ring${link}_addr: ${addresses[index]?.value}`),
+    `${step}}`,
+  ]);
+  notes.push('A nodelist is created from the member sections.');
+  return [text.trimEnd(), '', 'nodelist {', ...nodes.flat(), '}', ''].join(text.includes('\r\n') ? '\r\n' : '\n');
 }
 
 function replaceRingKeys(document: ConfDocument, notes: string[]): string {
@@ -95,7 +131,7 @@ function replaceRingKeys(document: ConfDocument, notes: string[]): string {
   if (membersOf(document).length > 0) removed.add('member');
   if (removed.size > 0)
     notes.push(`knet takes its addresses from the nodelist, so these are removed: ${listed([...removed])}.`);
-  return applyEdits(document.text, edits);
+  return applyKeepingComments(document.text, edits);
 }
 
 /** Corosync 2 encrypts unless secauth is off, and Corosync 3 only if it is on. */

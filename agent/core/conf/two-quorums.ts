@@ -2,6 +2,7 @@
  * Whether one corosync.conf, or two versions of it, could give quorum to two groups of nodes that share no node. A node may return to
  * an older version only if that is impossible; otherwise both groups could write to their trees.
  */
+import { quorumInEffect } from './quorum-options.ts';
 import { majorityOf } from '../quorum/majority.ts';
 import type { CorosyncConf } from './model.ts';
 import type { Dialect } from './rules/report.ts';
@@ -37,10 +38,11 @@ export interface TwoQuorums {
  * do so on purpose, and rely on fencing. The bundled engine counts by safer rules (quorum.ts).
  */
 export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums | null {
-  const { nodelist, quorum } = conf;
+  const { nodelist } = conf;
+  const quorum = quorumInEffect(conf);
   if (dialect === 'bundled' || quorum.provider === null) return null;
   const both = 'both sides of a network split can have quorum (split brain)';
-  if (quorum.twoNode && !quorum.autoTieBreaker && nodelist.length > 2)
+  if (quorum.twoNode && nodelist.length > 2)
     return {
       key: 'two_node',
       clause: `with two_node and ${nodelist.length} nodes, ${both}`,
@@ -129,12 +131,12 @@ const expectedOf = ({ quorum }: CorosyncConf, votes: Votes): number =>
 /** votequorum(5): with wait_for_all, which two_node implies, a node that starts must have seen all nodes at once. */
 function quorumAtStart(conf: CorosyncConf, votes: Votes): number {
   const expected = expectedOf(conf, votes);
-  return conf.quorum.waitForAll || conf.quorum.twoNode ? Math.max(expected, 1) : majorityOf(expected);
+  return conf.quorum.waitForAll || quorumInEffect(conf).twoNode ? Math.max(expected, 1) : majorityOf(expected);
 }
 
 /** The fewest votes with which a running group can keep quorum. */
 function leastQuorum(conf: CorosyncConf, votes: Votes): number {
-  const { twoNode, lastManStanding, allowDownscale, autoTieBreaker } = conf.quorum;
+  const { twoNode, lastManStanding, allowDownscale, autoTieBreaker } = quorumInEffect(conf);
   if (twoNode || lastManStanding || allowDownscale) return 1;
   const expected = expectedOf(conf, votes);
   return Math.max(1, autoTieBreaker ? Math.ceil(expected / 2) : majorityOf(expected));

@@ -1,4 +1,6 @@
 /** The votes of the cluster that a corosync.conf makes, when all its nodes have met. */
+import { quorumInEffect } from './quorum-options.ts';
+import type { Builds } from './builds.ts';
 import { BUNDLED } from './engines.ts';
 import { model, type CorosyncConf } from './model.ts';
 import { findQDeviceFaults } from './qdevice-faults.ts';
@@ -19,6 +21,7 @@ import { quorumSettingsOf, rulesOf, type TieBreaker } from '../quorum/settings.t
 
 export interface Reader {
   readonly dialect: Dialect;
+  readonly builds?: Builds | undefined;
   /** The nodes have our agent, whose /etc/pve needs more than Corosync's quorum (quorum/tree-votes.ts). */
   readonly hasTree: boolean;
 }
@@ -35,7 +38,8 @@ export interface Voting {
 }
 
 export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voting {
-  const { nodelist, quorum: keys } = conf;
+  const { nodelist } = conf;
+  const keys = dialect === 'bundled' ? conf.quorum : quorumInEffect(conf);
   // Corosync 2 needs no nodelist: each node then has one vote.
   const unlisted = nodelist.length > 0 ? 0 : (keys.expectedVotes ?? 0) - (keys.device?.votes ?? 0);
   const nodes = [
@@ -56,7 +60,7 @@ export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voti
   // Corosync raises a lower expected_votes to the votes that it has seen, and counts a QDevice that does not vote
   // (recalculate_quorum in exec/votequorum.c).
   const expectedVotes = Math.max(keys.expectedVotes ?? 0, rules.allVotes + configured);
-  const twoNode = deciding === 'corosync' ? keys.twoNode && !keys.autoTieBreaker : rules.twoNode;
+  const twoNode = deciding === 'corosync' ? keys.twoNode : rules.twoNode;
   const tieBreaker = twoNode ? null : rules.tieBreaker;
   const needed = twoNode && ring.length <= 2 ? 1 : majorityOf(expectedVotes);
   const flags = [

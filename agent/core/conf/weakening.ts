@@ -14,8 +14,14 @@ export function describeWeakening(before: ConfDocument, after: ConfDocument, rea
     Number(measure(next)) < Number(measure(old));
   const hasDevice = old.quorum.device !== null && next.quorum.device !== null;
   const losses = [
-    ['turns off encryption', loses(({ totem }) => encryptionOf(totem, reader.dialect).cipher !== 'none')],
-    ['turns off authentication', loses(({ totem }) => encryptionOf(totem, reader.dialect).hash !== 'none')],
+    [
+      'turns off encryption',
+      loses(({ totem }) => encryptionOf(totem, reader.dialect, reader.builds).cipher !== 'none'),
+    ],
+    [
+      'turns off authentication',
+      loses(({ totem }) => encryptionOf(totem, reader.dialect, reader.builds).hash !== 'none'),
+    ],
     ['weakens TLS to the QDevice', hasDevice && loses(rankTls)],
     ['removes a link', loses(countCommonLinks)],
     ['tolerates fewer node failures', toleratesFewerFailures(old, next, reader)],

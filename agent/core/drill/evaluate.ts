@@ -34,6 +34,7 @@ const WAITS: Readonly<Record<Exclude<DrillStepId, 'back'>, string>> = {
   restart: 'Waiting for HA to start the workloads.',
 };
 
+const WAITING_FOR_LOGS = 'Waiting for the logs of all nodes.';
 const SEE_HEALTH = 'The Health panel shows the present state, and offers Repair if something is still wrong.';
 
 function describeWayOut({ measured, plan, request: { fault } }: Drill): string {
@@ -71,17 +72,18 @@ export function evaluateDrill(drill: Drill, { elapsedS, hasAllLogs, missing, run
   const surprises = [...twice, ...measured.surprises.map(({ text }) => text), ...late];
   if (surprises.length > 0) return fail(...surprises);
 
+  // Nobody must cut the power while the app could not measure what follows.
+  if (measured.failure === null && (request.fault.kind !== 'power' || !hasAllLogs))
+    return { waitsFor: WAITING_FOR_LOGS, isBlocked: true };
   if (measured.failure === null)
-    return elapsedS > LIMITS_S.cut && hasAllLogs
+    return elapsedS > LIMITS_S.cut
       ? { outcome: { kind: 'stopped', reasons: [`${victim} did not lose power within 10 minutes.`], wayOut: null } }
       : { waitsFor: `Cut the power of ${victim} now, and leave it off. Do not shut it down.`, isBlocked: true };
   const nowS = elapsedS - measured.failure.afterStartS;
   const isOver = (limitS: number): boolean => hasAllLogs && nowS > limitS;
   const wait = (waitsFor: string, isBlocked = true): Decision => ({ waitsFor, isBlocked });
   const pass = (reason: string): Decision =>
-    hasAllLogs
-      ? { outcome: { kind: 'passed', reasons: [reason], wayOut: null } }
-      : wait('Waiting for the logs of all nodes.', false);
+    hasAllLogs ? { outcome: { kind: 'passed', reasons: [reason], wayOut: null } } : wait(WAITING_FOR_LOGS, false);
 
   if (victim === null) {
     if (timeOf('detection') === undefined)

@@ -3,6 +3,7 @@ import { modelOf } from '../conf/read-model.ts';
 import { listed } from '../conf/named-node.ts';
 import { buildTimeline } from '../conf/watchdogs/failure-timeline.ts';
 import type { Check } from '../health/checks/answers.ts';
+import { isUnused } from '../health/checks/unverified.ts';
 import type { ClusterFacts, Facts } from '../health/cluster/facts.ts';
 import { findPacemaker } from '../health/cluster/pacemaker.ts';
 import { CHECK_TITLES } from '../health/finding.ts';
@@ -13,6 +14,7 @@ import { clusterFencingOf } from '../health/observation/fencing.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { enginePorts } from '../probe/plan.ts';
 import { describeFault, victimOf, type Block, type DrillPlan, type DrillRequest, type Fault } from './drill.ts';
+import { listIsolationHazards, listLoggingGaps } from './hazards.ts';
 import { listRunningWorkloads } from './workloads.ts';
 
 /** A link or the QDevice stays blocked at least this long. The QDevice client needs up to half of it to notice. */
@@ -78,25 +80,29 @@ function forecastSteps(facts: Facts, victim: string, hasInterruptions: boolean):
 function listUnsound({ cluster, nodes }: Facts, checks: readonly Check[]): string[] {
   const moving = nodes.flatMap(({ host }) => (host && valueOf(host.observation.guests)?.leaving) ?? []);
   return [
-    ...checks.flatMap(({ answer, id, results: [worst] }) =>
+    ...checks.flatMap((check) => {
+      const { answer, id, results } = check;
       // Pacemaker without pcsd has no management tool that could be tested.
-      answer === 'no' || (answer === 'unknown' && (id !== 'management' || worst !== undefined))
-        ? `The check "${CHECK_TITLES[id]}" ${answer === 'no' ? 'fails' : 'has no answer'}. ${worst?.message ?? ''}`.trim()
-        : [],
-    ),
+      const isUsed = id === 'management' ? results.length > 0 : !isUnused(check, checks, cluster);
+      const awaitsDrill =
+        results.length > 0 && results.every((result) => result.answer !== 'unknown' || result.needsStart);
+      return answer === 'no' || (answer === 'unknown' && isUsed && !awaitsDrill)
+        ? `The check "${CHECK_TITLES[id]}" ${answer === 'no' ? 'fails' : 'has no answer'}. ${results[0]?.message ?? ''}`.trim()
+        : [];
+    }),
     ...cluster.nodes.flatMap(({ name, state }) => (state === 'member' ? [] : `${name} is not online.`)),
     ...cluster.underWay,
     ...moving.map((guest) => `${guest} is migrating. Wait until that has finished.`),
   ];
 }
 
-function listVoteRisks(cluster: ClusterFacts, fault: Fault, loss: Loss): string[] {
+function listVoteRisks(facts: Facts, fault: Fault, loss: Loss): string[] {
+  const { cluster } = facts;
   const { cutOff, quorate } = forecastMembership(cluster, loss);
   const names = nameNodes(cluster, cutOff);
-  const others = cluster.nodes.flatMap(({ name, nodeId }) => (name === victimOf(fault) ? [] : nodeId));
+  const hazards = fault.kind === 'isolate' ? listIsolationHazards(facts, readConf(facts), fault.node) : [];
   if (!quorate) return ['The cluster would lose quorum.'];
-  if (fault.kind === 'isolate' && forecastMembership(cluster, { ...loss, ports: [], nodeIds: others }).quorate)
-    return [`${fault.node} would keep quorum too, so either side could fence the other. Cut its power instead.`];
+  if (hazards.length > 0) return hazards;
   return names.join() === (fault.kind === 'isolate' ? fault.node : '')
     ? []
     : [`${listed(names) || 'No node'} would be cut off from the cluster, which this drill does not test.`];
@@ -118,7 +124,8 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
   const loss = toLoss(cluster, fault);
   const victim = victimOf(fault);
   const workloads = listRunningWorkloads(facts);
-  const effects = forecast?.effects ?? [];
+  // A drill is the way to find out whether a resource starts, where no test can tell.
+  const effects = (forecast?.effects ?? []).map((effect) => ({ ...effect, ...effect.attempt }));
   const { basis, steps } = forecastSteps(facts, victim ?? '', effects.length > 0);
   const latestOf = (wanted: string): number | undefined => steps.find(({ id }) => id === wanted)?.latestS;
   const guests = workloads.flatMap(({ isHa, name, nodes }) => (!isHa && nodes.includes(victim ?? '') ? name : []));
@@ -133,7 +140,8 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
     ...(findPacemaker(facts)?.workloads ?? []).flatMap(({ id, state }) =>
       when(/^(starting|stopping|moving)$/.test(state), `${id} is ${state}. Wait until that has finished.`),
     ),
-    ...listVoteRisks(cluster, fault, loss),
+    ...listVoteRisks(facts, fault, loss),
+    ...listLoggingGaps(readConf(facts), fault),
     ...effects.flatMap(({ name, reason = '', to }) =>
       when(to.length === 0, `The forecast does not recover ${name}. ${reason}`.trim()),
     ),

@@ -9,6 +9,8 @@ const UNIT = 'ringmaster-drill';
 export const beginLine = (id: string): string => `The failure drill ${id} has begun`;
 const passLine = (id: string, seconds: number): string => `The failure drill ${id} has passed after ${seconds} s`;
 
+export const logScript = (line: string): string => `logger -t ringmaster ${quote(line)}`;
+
 /** The rules match only the elements of the sets, and the kernel removes those at their timeout. Nothing is written to a disk. */
 const RULES = `table ${TABLE} {
   set v4 { type ipv4_addr . inet_service; flags timeout; }
@@ -58,15 +60,14 @@ export const blockScript = (id: string, block: Block, seconds: number): string =
 ${formatRules(block, seconds)}
 ${UNBLOCK_SCRIPT}
 printf '%s\\n' "$rules" | nft -f - || exit
-logger -t ringmaster ${quote(beginLine(id))}
+${logScript(beginLine(id))}
 [ ! -d /run/systemd/system ] || systemd-run --quiet --collect --unit=${UNIT} --on-active=${seconds} \\
   --timer-property=AccuracySec=1s "$(command -v nft)" delete table ${TABLE} || :`;
 
 /** For a drill without a block. */
-export const markScript = (id: string): string => `logger -t ringmaster ${quote(beginLine(id))}`;
+export const markScript = (id: string): string => logScript(beginLine(id));
 
-export const passScript = (id: string, seconds: number): string =>
-  `logger -t ringmaster ${quote(passLine(id, seconds))}`;
+export const passScript = (id: string, seconds: number): string => logScript(passLine(id, seconds));
 
 export interface Homecoming {
   /** The id of the resource, or of the group, clone or bundle around it. */

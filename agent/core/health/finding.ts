@@ -141,6 +141,8 @@ export interface Finding<Id extends string = FindingId> {
   readonly message: string;
   /** The cause alone, as one sentence, where the lead also says which workloads are down. The presenter counts those itself. */
   readonly cause?: string;
+  /** The sentences that follow `cause`, where the detail would only tell it again. Empty when there are none. */
+  readonly causeDetail?: string;
   /** The same as one clause without a full stop, where a headline or a line of a log needs it. */
   readonly summary?: string;
   /** The names of the nodes that it is about. Empty when it is about the whole cluster. */
@@ -216,6 +218,7 @@ export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => rea
 
 type OptionalField =
   | 'cause'
+  | 'causeDetail'
   | 'detail'
   | 'events'
   | 'links'
@@ -237,7 +240,7 @@ export function finding<Id extends string = FindingId>(
   details: Details = {},
 ): Finding<Id> {
   const { evidence = [], nodes = [], remedy = null } = details;
-  const { cause, detail, events, links, ports, quote, resets, resource, summary, workloads } = details;
+  const { cause, causeDetail, detail, events, links, ports, quote, resets, resource, summary, workloads } = details;
   return {
     id,
     severity,
@@ -245,6 +248,7 @@ export function finding<Id extends string = FindingId>(
     ...(detail && { detail }),
     message: detail ? `${lead} ${detail}` : lead,
     ...(cause && { cause }),
+    ...(causeDetail !== undefined && { causeDetail }),
     ...(summary !== undefined && { summary }),
     nodes,
     ...(ports && { ports }),
@@ -258,6 +262,10 @@ export function finding<Id extends string = FindingId>(
     remedy: typeof remedy === 'string' ? { text: remedy } : remedy,
   };
 }
+
+/** The cause and its details, without the harm. */
+export const listCauseSentences = ({ cause, causeDetail, detail, lead }: Finding): string[] =>
+  [...new Set([cause ?? lead, causeDetail ?? detail ?? ''])].filter(Boolean);
 
 export const withFate = (ids: readonly string[], fate: Fate, nodes?: readonly string[]): WorkloadFate[] =>
   ids.map((id) => ({ id, fate, ...(nodes && { nodes }) }));

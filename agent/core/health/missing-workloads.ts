@@ -6,8 +6,17 @@ import type { CheckResult } from './checks/answers.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { findPacemaker } from './cluster/pacemaker.ts';
 import { findPacemakerStatus } from './cluster/workloads.ts';
+import { formatConfigMove } from './faults/orphaned-guests.ts';
 import { adviseOnReturn } from './faults/return-advice.ts';
-import { findingKey, isRepairable, remedyText, withEffects, worstFirst, type Finding } from './finding.ts';
+import {
+  findingKey,
+  isRepairable,
+  listCauseSentences,
+  remedyText,
+  withEffects,
+  worstFirst,
+  type Finding,
+} from './finding.ts';
 import { runsDaemon } from './observation/host-state.ts';
 import { valueOf } from './observation/observation.ts';
 import { isService, listWorkloads } from './pacemaker/workloads.ts';
@@ -46,7 +55,9 @@ export interface WorkloadScene {
   readonly now: Assessment;
   /** Null where the guests were not listed. */
   readonly guests: readonly ConfiguredGuest[] | null;
-  /** The operation is meant to bring workloads back, so it also waits for those that were down before it. */
+  /** The same list from the beginning of an operation that `restores`. */
+  readonly guestsBefore?: readonly ConfiguredGuest[] | null;
+  /** The operation is meant to bring workloads back, so it also answers for those that HA could not run before it. */
   readonly restores: boolean;
 }
 
@@ -72,16 +83,19 @@ const locateGuests = (assessment: Assessment): Map<string, number> =>
     ),
   );
 
+/** No wait gives news of an unmonitored workload, so its last state counts. */
 const listRunning = (assessment: Assessment): string[] => [
-  ...resultsOf(assessment).flatMap(({ answer, subjects }) => (answer === 'yes' ? subjects : [])),
+  ...resultsOf(assessment).flatMap(({ answer, isUnmonitored, subjects }) =>
+    answer === 'yes' || isUnmonitored ? subjects : [],
+  ),
   ...locateGuests(assessment).keys(),
 ];
 
-/** The guests that the HA of Proxmox VE is asked to run. A node without quorum may have an old list. */
-function listRequested({ partitions }: Assessment): string[] {
+/** The guests with this requested state in the HA of Proxmox VE. A node without quorum may have an old list. */
+function listRequested({ partitions }: Assessment, state = 'started'): string[] {
   const lists = (partitions[0]?.reporters ?? []).map(({ observation }) => valueOf(observation.proxmoxHa)?.requested);
   const requested = lists.find(Boolean) ?? {};
-  return Object.keys(requested).filter((id) => requested[id] === 'started');
+  return Object.keys(requested).filter((id) => requested[id] === state);
 }
 
 const hasResources = (assessment: Assessment): boolean =>
@@ -93,11 +107,9 @@ export const hasWorkloads = (assessment: Assessment): boolean =>
 
 /** The report names the workloads itself, so the reason leaves out a lead that says the same. */
 function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'reason'> {
-  const { cause, detail, fault, fix, lead, quote, remedy } = found;
-  // The detail of an HA guest tells its cause again, as a sequel to the lead.
-  const isRestated = fault === 'guest-down' && cause !== undefined;
+  const { fix, quote, remedy } = found;
   const said = quote && `${quote.tool} on ${quote.node} reports: "${quote.text}"`;
-  const reason = [...new Set([cause ?? lead, isRestated ? undefined : detail, said])].filter(Boolean).join(' ');
+  const reason = [...listCauseSentences(found), said].filter(Boolean).join(' ');
   if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
   if (!isRepairable(found)) return { reason, nextStep: remedyText(remedy) || WATCH_HEALTH };
   const repair = fix === 'steps' ? 'Repair offers the steps.' : 'Run Repair.';
@@ -131,8 +143,8 @@ function findReported({ now }: WorkloadScene): MissingWorkloads[] {
       ...describeFinding(root),
       isPending: !isHaOff(now) && withEffects(root).some(({ fault = 'other' }) => PASSING.includes(fault)),
     })),
-    ...results.flatMap(({ answer, finding, message = '', subjects }) =>
-      answer === 'unknown' && finding === undefined
+    ...results.flatMap(({ answer, finding, isUnmonitored, message = '', subjects }) =>
+      answer === 'unknown' && finding === undefined && !isUnmonitored
         ? {
             ids: subjects,
             isUnknown: true as const,
@@ -167,10 +179,26 @@ function findUnattended({ before, now }: WorkloadScene, named: readonly string[]
 
 const formatStart = (id: string): string => `${id.startsWith('ct:') ? 'pct' : 'qm'} start ${id.slice('vm:'.length)}`;
 
-/** The guests without HA that ran before the operation, or that should have started with their node. */
-function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): MissingWorkloads[] {
+/** A guest with `onboot` may be off on purpose. It counts only if its start at boot has fallen into the operation. */
+function isStartOwed({ before, guestsBefore, now, restores }: WorkloadScene, guest: ConfiguredGuest): boolean {
+  if (!restores || guest.bootStart === undefined) return false;
+  const earlier = guestsBefore?.find(({ id }) => id === guest.id);
+  if (guest.bootStart === 'starting' || earlier?.bootStart === 'starting') return true;
+  if (guest.failure !== undefined && earlier?.failure === undefined) return true;
+  const { clock } = listLive(now).find(({ name }) => name === guest.node)?.observation ?? {};
+  const beganMs = before?.primary.observation.atMs ?? Infinity;
+  return clock?.state === 'known' && clock.atMs - clock.value.uptimeS * 1000 > beganMs;
+}
+
+/** The guests without HA that ran before the operation, or that should have started with their node during it. */
+function findStoppedGuests(scene: WorkloadScene): MissingWorkloads[] {
+  const { before, guests, now } = scene;
   const ran = before === null ? new Map<string, number>() : locateGuests(before);
-  const known = [...listRunning(now), ...resultsOf(now).flatMap(({ subjects }) => subjects), ...listRequested(now)];
+  const ignored = listRequested(now, 'ignored');
+  const answered = resultsOf(now).flatMap(({ finding, subjects }) =>
+    finding?.fault === 'guests-orphaned' ? [] : subjects.filter((id) => !ignored.includes(id)),
+  );
+  const known = [...listRunning(now), ...answered, ...listRequested(now)];
   const configured =
     guests ??
     [...ran].flatMap(([id, nodeId]) =>
@@ -178,11 +206,23 @@ function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): Mi
     );
   const { contest } = now.facts.cluster;
   const safeReturn = contest && adviseOnReturn(contest);
-  return configured.flatMap(({ bootStart, failure, id, node: name }: ConfiguredGuest): MissingWorkloads | [] => {
-    // A guest has left the cluster together with its node.
-    const node = now.nodes.find((candidate) => candidate.name === name);
-    if (node === undefined || known.includes(id) || !(ran.has(id) || (restores && bootStart !== undefined))) return [];
+  return configured.flatMap((guest: ConfiguredGuest): MissingWorkloads | [] => {
+    const { bootStart, failure, id, node: name } = guest;
+    if (known.includes(id) || !(ran.has(id) || isStartOwed(scene, guest))) return [];
     const ids = [id];
+    const node = now.nodes.find((candidate) => candidate.name === name);
+    if (node === undefined) {
+      // Otherwise the guest has left the cluster together with its node.
+      const home = now.nodes.find(({ nodeId }) => nodeId === ran.get(id));
+      if (home === undefined) return [];
+      const nextStep = `Run "${formatConfigMove(id, name, home.name)}", and then "${formatStart(id)}" on ${home.name}.`;
+      return {
+        ids,
+        reason: `The configuration of ${id} is still in /etc/pve/nodes/${name}.`,
+        nextStep,
+        isPending: false,
+      };
+    }
     const isMember = node.state === 'member';
     if (node.host?.isLive !== true || node.host.observation.guests.state !== 'known') {
       // A member that the app has never seen tells nothing about this operation.
@@ -213,14 +253,31 @@ function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): Mi
   });
 }
 
-export function findMissingWorkloads(scene: WorkloadScene): MissingWorkloads[] {
+function findMissingInHa(scene: WorkloadScene): MissingWorkloads[] {
   const reported = findReported(scene);
   const named = reported.flatMap(({ ids }) => ids);
-  const ofHa = [...reported, ...findUnattended(scene, named)];
-  const ran = scene.before === null ? [] : listRunning(scene.before);
+  return [...reported, ...findUnattended(scene, named)];
+}
+
+/** Leaves out the workloads that were in no better state before the operation. */
+function keepNews(before: Assessment, missing: readonly MissingWorkloads[]): MissingWorkloads[] {
+  const ran = listRunning(before);
+  const earlier = findMissingInHa({ before: null, now: before, guests: null, restores: false });
+  return missing.flatMap((own) => {
+    const old = earlier.filter(({ isUnknown }) => own.isUnknown === true || isUnknown !== true);
+    if (own.ids.length === 0) return old.some(({ ids }) => ids.length === 0) ? [] : own;
+    const ids = own.ids.filter((id) => ran.includes(id) || !old.some((other) => other.ids.includes(id)));
+    return ids.length === 0 ? [] : { ...own, ids };
+  });
+}
+
+export function findMissingWorkloads(scene: WorkloadScene): MissingWorkloads[] {
+  const { before, restores } = scene;
+  const ofHa = before === null || restores ? findMissingInHa(scene) : keepNews(before, findMissingInHa(scene));
+  const ran = before === null ? [] : listRunning(before);
   return [...ofHa, ...findStoppedGuests(scene)].map((missing) => ({
     ...missing,
-    isPending: missing.isPending && (scene.restores || missing.ids.some((id) => ran.includes(id))),
+    isPending: missing.isPending && (restores || missing.ids.some((id) => ran.includes(id))),
   }));
 }
 

@@ -1,4 +1,5 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
+import { listUnmonitored } from '../health/checks/answers.ts';
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { Verdict } from '../health/verdict.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
@@ -19,7 +20,7 @@ export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 
 
 export interface Known {
   readonly cluster: ClusterFacts;
-  readonly verdict?: Pick<Verdict, 'haGaps' | 'level' | 'risks'> & Partial<Pick<Verdict, 'causes'>>;
+  readonly verdict?: Pick<Verdict, 'haGaps' | 'level' | 'risks'> & Partial<Pick<Verdict, 'causes' | 'checks'>>;
   /** They may belong to any node. Null while they are unknown. */
   readonly guests: readonly ListedGuest[] | null;
   /** Null when the nodes could not be asked. */
@@ -28,7 +29,7 @@ export interface Known {
 
 export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWith: readonly number[] = []): StopFacts {
   const { cluster, details, verdict } = known;
-  const { causes = [], haGaps = [], risks = [] } = verdict ?? {};
+  const { causes = [], checks = [], haGaps = [], risks = [] } = verdict ?? {};
   const nodes = withMeasurements(cluster.nodes, details);
   const self = nodes.find((one) => one.nodeId === nodeId);
   return {
@@ -43,6 +44,8 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWit
     ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }, known.guests ?? []),
     killed: kind === 'off' ? self?.killedAtStop : undefined,
     work: workOf(known, self),
+    unmonitored: listUnmonitored(checks),
+    atReboot: details?.atReboot,
     ...(details?.migratesAtShutdown && { migratesAtShutdown: details.migratesAtShutdown }),
     rooms: nodes
       .filter(

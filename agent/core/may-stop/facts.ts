@@ -11,6 +11,9 @@ import type { NodeWork } from './gates/list.ts';
  */
 export type StopKind = 'off' | 'pause' | 'leave';
 
+/** How a node that is switched off goes down. `either` counts the worse of the two. */
+export type StopEnding = 'power-off' | 'reboot' | 'either';
+
 export interface StopGuest {
   readonly vmid: number;
   readonly name: string | null;
@@ -65,6 +68,8 @@ export interface StopDetails {
   readonly limits?: Readonly<Record<string, GuestLimits>>;
   /** The shutdown policy of Proxmox VE is "migrate". `untested`: the nodes that could not be tested on the migration network. */
   readonly migratesAtShutdown?: { readonly untested: readonly string[] };
+  /** What the HA of Proxmox VE does at a reboot with the guests that it recovers after a power-off. */
+  readonly atReboot?: 'freezes' | 'recovers';
   /** Missing when nobody has asked for it. */
   readonly work?: NodeWork | undefined;
 }
@@ -72,6 +77,11 @@ export interface StopDetails {
 export interface StopFacts extends ClusterFacts {
   readonly kind: StopKind;
   readonly nodeId: number;
+  /** A power-off by default. */
+  readonly ending?: StopEnding;
+  readonly atReboot?: StopDetails['atReboot'];
+  /** The workloads of the cluster that nothing monitors. */
+  readonly unmonitored?: readonly string[];
   /** The other nodes that stop at the same time. */
   readonly alongWith?: readonly number[];
   /** No node answers, so the other facts are the last known ones. */

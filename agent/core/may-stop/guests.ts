@@ -106,8 +106,28 @@ const lack = (left: readonly StopGuest[]): StopFinding =>
 
 const groupByReason = (guests: readonly StopGuest[]) => Map.groupBy(guests, ({ ha }) => ha?.reason ?? '');
 
+/** `guests`: those that HA would try to recover after a power-off (shutdown_request in src/PVE/HA/LRM.pm). */
+function reportReboot(
+  { atReboot, ending = 'power-off' }: StopFacts,
+  guests: readonly StopGuest[],
+  name: string,
+): StopFinding[] {
+  if (atReboot === undefined || guests.length === 0) return [];
+  const names = formatGuests(guests);
+  const [it, stop] = guests.length === 1 ? ['it', 'stops'] : ['them', 'stop'];
+  if (atReboot === 'recovers')
+    return [fact('reboot', `If a reboot takes less than about two minutes, HA starts ${names} on ${name} again.`)];
+  const sentence = `At a reboot, ${names} ${stop} until ${name} is back: with the shutdown policy "conditional", HA recovers ${it} only after a power-off.`;
+  const remedy = `Put ${name} into maintenance mode first, or set the shutdown policy to "migrate".`;
+  return [
+    ending === 'power-off'
+      ? fact('reboot', sentence)
+      : costs('reboot', `${counted(guests)} ${stop} for a reboot`, sentence, remedy),
+  ];
+}
+
 function stoppingGuests(
-  { rooms }: StopFacts,
+  facts: StopFacts,
   guests: readonly StopGuest[],
   name: string,
   hasQuorum: boolean,
@@ -119,7 +139,10 @@ function stoppingGuests(
     return fate === 'moves' || fate === 'unknown' ? fate : 'stops';
   };
   const running = guests.filter(({ runs }) => runs);
-  const { moves = [], stops: stopping = [], unknown = [] } = Object.groupBy(running, fateOf);
+  const { atReboot, ending, rooms } = facts;
+  const { stops: stopping = [], ...recovered } = Object.groupBy(running, fateOf);
+  const { moves = [], unknown = [] } = ending === 'reboot' && atReboot === 'freezes' ? {} : recovered;
+  const when = atReboot === 'freezes' ? ' after a power-off' : '';
   const managed = Map.groupBy(moves, ({ ha }) => ha?.by ?? '');
   const explained = hasQuorum ? stopping.filter((guest) => guest.ha?.reason !== undefined && !isBound(guest)) : [];
   const bound = guests.filter(isBound);
@@ -146,7 +169,8 @@ function stoppingGuests(
         `It is unknown whether HA restarts ${formatGuests(some)} on another node. ${reason}`.trim(),
       ),
     ),
-    ...[...managed].map(([by, some]) => fact('guests', `${by} restarts ${formatGuests(some)} on another node.`)),
+    ...[...managed].map(([by, some]) => fact('guests', `${by} restarts ${formatGuests(some)} on another node${when}.`)),
+    ...reportReboot(facts, Object.values(recovered).flat(), name),
     ...guests.flatMap((guest) =>
       guest.replicas === undefined
         ? []

@@ -5,6 +5,7 @@ import type { StopFacts } from './facts.ts';
 import { gateFindings } from './gates/list.ts';
 import { guestFindings, guestIn, killedGuests } from './guests.ts';
 import { costs, fact, prevents, type StopFinding } from './reasons.ts';
+import { reportUnchecked } from './unchecked.ts';
 import { drainedVotes, leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
 export interface StopAnswer {
@@ -19,7 +20,8 @@ export interface StopAnswer {
 
 /** `all`: the facts of each node that stops. What holds for several of them is said once. */
 export function mayStop(...all: readonly StopFacts[]): StopAnswer {
-  const found = worstFirst([...new Map(all.flatMap(findings).map((own) => [own.message, own])).values()]);
+  const distinct = new Map(all.flatMap(findings).map((own) => [own.message, own]));
+  const found = worstFirst([...distinct.values(), ...reportUnchecked(all)]);
   const [worst] = found;
   const prices = found.flatMap(({ severity, summary }) => (severity === 'warning' ? (summary ?? []) : []));
   const price = listed([...new Set(prices)]);

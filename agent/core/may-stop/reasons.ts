@@ -9,6 +9,7 @@ export type StopFindingId =
   | 'ceph'
   | 'change'
   | 'cluster'
+  | 'corosync'
   | 'disks'
   | 'drained'
   | 'drbd'
@@ -18,6 +19,7 @@ export type StopFindingId =
   | 'nodes'
   | 'packages'
   | 'quorum'
+  | 'reboot'
   | 'removal'
   | 'replica'
   | 'replication'
@@ -26,6 +28,7 @@ export type StopFindingId =
   | 'services'
   | 'stale-lock'
   | 'store-failed'
+  | 'unchecked'
   | 'unknown'
   | 'witness';
 

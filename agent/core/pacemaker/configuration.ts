@@ -52,7 +52,9 @@ function readProperties(config: Element | null): Map<string, string> {
   const first = childrenOf(config, 'cluster_property_set').find(
     (set) => valueOf(set, 'id') === 'cib-bootstrap-options',
   );
-  return new Map([...pairsIn(config, 'cluster_property_set'), ...childrenOf(first ?? null, 'nvpair').map(readPair)]);
+  const pairs = [...pairsIn(config, 'cluster_property_set'), ...childrenOf(first ?? null, 'nvpair').map(readPair)];
+  // Pacemaker ignores the case of the policy (unpack_config in lib/pengine/unpack.c).
+  return new Map(pairs.map(([name, value]) => [name, name === 'no-quorum-policy' ? value.toLowerCase() : value]));
 }
 
 const readPair = (pair: Element): [string, string] => [valueOf(pair, 'name'), valueOf(pair, 'value')];

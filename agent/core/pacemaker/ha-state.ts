@@ -99,6 +99,8 @@ export interface FencingEvent {
   readonly state: 'done' | 'failed' | 'running';
   /** Milliseconds since 1970; null while it runs. */
   readonly atMs: number | null;
+  /** An administrator has confirmed that the node is off. No device has acted. */
+  readonly isConfirmation?: true;
 }
 
 export interface HaRule {

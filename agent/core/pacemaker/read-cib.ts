@@ -10,7 +10,7 @@ import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuratio
 import type { Constraints } from '../health/observation/pacemaker-facts.ts';
 import { readConstraints, readExclusions } from './constraints.ts';
 import { readFloatingChoices } from './resource-parameters.ts';
-import { readDisabledMonitors, readLimits, readSwitches } from './switches.ts';
+import { listWithoutMonitor, readDisabledMonitors, readLimits, readSwitches } from './switches.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The copy of the configuration that Pacemaker keeps on the disk of every node. */
@@ -92,6 +92,7 @@ export function summarizeCib(text: string): CibSummary {
       exclusions: readExclusions(root),
       floating: readFloatingChoices(root),
       disabledMonitors: readDisabledMonitors(root),
+      withoutMonitor: listWithoutMonitor(root),
       switches: readSwitches(root),
       limits: readLimits(root, configuration.properties),
       remoteAddresses: Object.fromEntries(

@@ -2,7 +2,7 @@
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
 import type { FencingEvent, HaFailure, HaNode, HaResource } from './ha-state.ts';
-import type { ResourceDetails, StatusDetails } from '../health/observation/pacemaker-facts.ts';
+import type { ReportedFencing, ResourceDetails, StatusDetails } from '../health/observation/pacemaker-facts.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 const idOf = (element: Element): string => valueOf(element, 'id').replace(/:\d+$/, '');
@@ -56,8 +56,7 @@ export const listPossibleNodes = ({ failedOn = [], lostOn = [], nodes }: Pacemak
 
 export function readPacemakerStatus(text: string): PacemakerStatus {
   const { failures, resets, root, ...summary } = readSummary(text);
-  // The fencer records a confirmation as a success, with this delegate (fenced_remote.c).
-  const byDevices = fencingEventsIn(childOf(root, 'fence_history'), 'a human');
+  const byDevices = resets.filter(({ isConfirmation }) => !isConfirmation);
   const hasFailed = (events: readonly FencingEvent[], name: string): boolean =>
     events.find(({ node, state }) => node === name && state !== 'running')?.state === 'failed';
   const names = summary.nodes.map(({ name }) => name);
@@ -66,9 +65,7 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
     const last = byDevices.find(({ node }) => node === name);
     return state === 'offline' && last?.state === 'done' && last.atMs !== null ? { node: name, atMs: last.atMs } : [];
   });
-  const fencings = byDevices.flatMap(({ atMs, node, state }) =>
-    state === 'done' && atMs !== null ? { node, atMs } : [],
-  );
+  const fencings = listSuccessfulFencings(childOf(root, 'fence_history'));
   const beingFenced = [...new Set(resets.flatMap(({ node, state }) => (state === 'running' ? node : [])))];
   return {
     ...summary,
@@ -301,12 +298,31 @@ function failuresIn(
 
 const FENCING_STATES: Readonly<Record<string, FencingEvent['state']>> = { success: 'done', failed: 'failed' };
 
-const fencingEventsIn = (list: Element | null, exceptDelegate?: string): FencingEvent[] =>
+/** The fencer records a confirmation as a success, with this delegate (fenced_remote.c). */
+const isConfirmation = (event: Element): boolean => valueOf(event, 'delegate') === 'a human';
+
+const listSuccessfulFencings = (list: Element | null): ReportedFencing[] =>
   childrenOf(list, 'fence_event')
-    .filter((element) => valueOf(element, 'delegate') !== exceptDelegate)
+    .flatMap((event) => {
+      const atMs = timeOf(valueOf(event, 'completed'));
+      if (valueOf(event, 'status') !== 'success' || isConfirmation(event) || atMs === null) return [];
+      const executor = valueOf(event, 'delegate');
+      const isRequested = /^stonith_admin(?!\.cman)/.test(valueOf(event, 'client'));
+      return {
+        node: valueOf(event, 'target'),
+        atMs,
+        ...(executor && { executor }),
+        ...(isRequested && { isRequested }),
+      };
+    })
+    .sort(newestFirst);
+
+const fencingEventsIn = (list: Element | null): FencingEvent[] =>
+  childrenOf(list, 'fence_event')
     .map((element) => ({
       node: valueOf(element, 'target'),
       state: FENCING_STATES[valueOf(element, 'status')] ?? 'running',
       atMs: timeOf(valueOf(element, 'completed')),
+      ...(isConfirmation(element) && { isConfirmation: true as const }),
     }))
     .sort(newestFirst);

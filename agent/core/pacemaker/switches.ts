@@ -1,6 +1,6 @@
 /** Finds the attributes of a CIB by which an administrator has switched Pacemaker off for a resource or a node. Pure. */
 import type { Element } from '@xmldom/xmldom';
-import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
+import { intervalSecondsOf, isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import type { CibSettings, Limits, Switch } from '../health/observation/pacemaker-settings.ts';
 import { pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, valueOf } from './xml.ts';
@@ -47,6 +47,32 @@ export function readDisabledMonitors(cib: Element): NonNullable<CibSettings['dis
     if (monitors.length === 0 || monitors.some((op) => isTrue(valueOf(op, 'enabled') || undefined, true))) return [];
     return { resource: valueOf(primitive, 'id'), operations: monitors.map((op) => valueOf(op, 'id')) };
   });
+}
+
+/** Pacemaker adds no monitor by itself. An operation of a resource replaces that of its template for the same role. */
+export function listWithoutMonitor(cib: Element): NonNullable<CibSettings['withoutMonitor']> {
+  const resources = childOf(childOf(cib, 'configuration'), 'resources');
+  const findAll = (...tags: string[]): Element[] => (resources ? tags.flatMap((tag) => allIn(resources, tag)) : []);
+  const byId = new Map(findAll('template', 'operations', 'op').map((element) => [valueOf(element, 'id'), element]));
+  byId.delete('');
+  const follow = (element: Element): Element => byId.get(valueOf(element, 'id-ref')) ?? element;
+  const listMonitors = (owner: Element | undefined, role: RegExp): Element[] =>
+    childrenOf(owner, 'operations')
+      .flatMap((operations) => childrenOf(follow(operations), 'op').map(follow))
+      .filter((op) => valueOf(op, 'name') === 'monitor' && role.test(valueOf(op, 'role')));
+  const recurs = (op: Element): boolean =>
+    isTrue(valueOf(op, 'enabled') || undefined, true) && intervalSecondsOf(valueOf(op, 'interval')) !== 0;
+  const listLacking = (primitives: readonly Element[], role: RegExp): string[] =>
+    primitives.flatMap((primitive) => {
+      const own = listMonitors(primitive, role);
+      const monitors = own.length > 0 ? own : listMonitors(byId.get(valueOf(primitive, 'template')), role);
+      return monitors.some(recurs) ? [] : valueOf(primitive, 'id');
+    });
+  const cloned = findAll('clone', 'master', 'bundle').flatMap((clone) => allIn(clone, 'primitive'));
+  return {
+    started: listLacking(findAll('primitive'), /^(Started|Unpromoted|Slave)?$/i),
+    promoted: listLacking(cloned, /^(Promoted|Master)$/i),
+  };
 }
 
 export function readLimits(cib: Element, properties: ReadonlyMap<string, string>): Limits {

@@ -55,6 +55,8 @@ const plan = z.object({
   multicast: z.boolean(),
   /** Tests only the paths from and to this host; null tests all. */
   centre: z.nullable(z.number()),
+  /** `enginePort` is the port of a planned corosync.conf, which all hosts test on each other. */
+  triesPorts: z.optional(z.boolean()),
   /** The longest time to wait for hosts that were not heard of yet. */
   gatherMs: z.number().check(z.minimum(0), z.maximum(60_000)),
   /** The same for hosts that have said that they are coming. Missing in plans of release 8b31de8. */
@@ -96,6 +98,13 @@ export function pathsFrom(test: Pick<ProbePlan, 'hosts' | 'centre'>, self: numbe
       to.addresses.flatMap(({ link }) => (own.some((each) => each.link === link) ? [{ to, link }] : [])),
     );
 }
+
+/** A host without an engine tests whether it reaches the port of one that runs. Members know it of each other, except for a new port. */
+export const triesEnginePort = (
+  { triesPorts }: Pick<ProbePlan, 'triesPorts'>,
+  from: ProbeAddress | undefined,
+  to: ProbeAddress | undefined,
+): boolean => (to?.enginePort ?? null) !== null && (triesPorts === true || (from?.enginePort ?? null) === null);
 
 // --- the course of the test; times are milliseconds since the first packet ---
 

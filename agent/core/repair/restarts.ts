@@ -1,4 +1,5 @@
 /** Decides which nodes keep running, which reload and which restart. A majority keeps running whenever it can. */
+import { quorumInEffect } from '../conf/quorum-options.ts';
 import { changesVotes } from '../conf/difference.ts';
 import { methodOf } from '../conf/effects.ts';
 import { configVersionOf, model, parse, plannedChanges } from '../conf/index.ts';
@@ -159,7 +160,8 @@ function spareMajority(
   const hasDeviceVote = staying.some(({ node }) => hasQDeviceVote(node));
   const present = [...staying, ...roster.remote.filter(({ nodeId }) => partition.nodeIds.includes(nodeId))];
   const votes = present.reduce((sum, { entry }) => sum + entry.votes, hasDeviceVote ? deviceVotes : 0);
-  const keepsQuorum = isMajority(votes, countVotes(text)) || (quorum.twoNode && nodelist.length === 2);
+  const keepsQuorum =
+    isMajority(votes, countVotes(text)) || (quorumInEffect(model(parse(text))).twoNode && nodelist.length === 2);
   return staying.length > 0 && keepsQuorum ? { relisted, staying } : null;
 }
 

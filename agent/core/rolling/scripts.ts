@@ -3,6 +3,7 @@ import { cephDaemonsUp } from '../ceph/daemons.ts';
 import { cephIsBack } from '../ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../ceph/noout.ts';
 import { CEPH_SCRIPT_MS, type CephAnswer } from '../ceph/script.ts';
+import { askCorosyncUpdate } from '../may-stop/gates/corosync.ts';
 import { askWork } from '../may-stop/gates/list.ts';
 import { agreedRemovals } from '../may-stop/gates/removals.ts';
 import { KEPT_REFRESH } from '../may-stop/gates/repositories.ts';
@@ -109,9 +110,12 @@ export async function actByShell(
       return;
     }
     case 'update': {
+      // apt's timer may refresh the lists at any time, so the update is tied to the Corosync that has passed the gate.
+      const shell = (script: string): Promise<string> => shells.run(node, script, PACKAGES_MS);
+      const corosync = await askCorosyncUpdate({ name: node, isInRing: true, shell });
+      const script = startScript(action.id, agreedRemovals(known), corosync?.obstacle ? null : corosync?.version);
       // Without an answer the update may have begun, so the next question decides.
-      const script = startScript(action.id, agreedRemovals(known));
-      const upgrade = readUpgrade(await shells.run(node, script, PACKAGES_MS).catch(() => ''));
+      const upgrade = readUpgrade(await shell(script).catch(() => ''));
       // A start that has failed leaves nothing on the node from which a question could learn the reason.
       if (upgrade.ok && upgrade.value.reason !== null && upgrade.value.lines.length === 0)
         throw new Error(upgrade.value.reason);

@@ -46,6 +46,7 @@ const VITAL = 'proxmox-ve pve-manager pve-cluster corosync pacemaker ringmaster-
 /**
  * `simulate` prints the steps of a dist-upgrade. It takes no lock, and writes neither apt's caches nor its planner's log.
  * `judge` reads such steps, and prints a line for each that is refused. Its argument is `any`, or the packages that may be removed.
+ * A word `corosync=VERSION` among them names the only Corosync that may be installed.
  * A release shows in base-files (12.4 to 13.8 on Debian, 12ubuntu4
  * to 13ubuntu10 on Ubuntu), in libc6 if base-files is held, and in the first number of Proxmox VE and of Ceph.
  */
@@ -69,6 +70,10 @@ judge() {
     { name = $2; sub(/:.*/, "", name) }
     ($1 == "Remv" || $1 == "Purg") && (index(vital, " " name " ") || (agreed != " any " && !index(agreed, " " name " "))) { removed[name] = 1 }
     $1 == "Inst" { delete removed[name] }
+    $1 == "Inst" && name == "corosync" && index(agreed, " corosync=") {
+      new = substr($3 ~ /^[[]/ ? $4 : $3, 2)
+      if (!index(agreed, " corosync=" new " ")) print "unchecked", new
+    }
     $1 == "Inst" && $3 ~ /^[[]/ && name ~ /^(base-files|libc6|proxmox-ve|pve-manager|ceph-mon|ceph-osd)$/ {
       old = substr($3, 2, length($3) - 2); new = substr($4, 2)
       if (release(name, old) != release(name, new) && !told[name]++) print "release", name, old, new
@@ -91,6 +96,9 @@ export function readRefusal(printed: string): string | null {
   );
   if (raised.length > 0)
     return `The update would change the release (${raised.join(', ')}). Upgrade manually as described in the release notes, or correct the node's repositories.`;
+  const unchecked = /^unchecked (\S+)$/m.exec(printed)?.[1];
+  if (unchecked !== undefined)
+    return `The package lists have just changed, and Corosync ${unchecked} was not checked against corosync.conf. Try again.`;
   if (removed.length === 0) return null;
   return `The update would remove ${removed.join(', ')}. A missing or wrong repository is the usual cause.`;
 }

@@ -56,11 +56,9 @@ export interface NodeSoftware {
 
 /**
  * dnf has no option against its logs, and locks its cache while it reads it. ZYPP_READONLY_HACK keeps libzypp from taking its lock.
- * Without any list zypper would fetch them, whatever its options say.
+ * Without any list zypper would fetch them, whatever its options say. It needs MANAGER_SHELL and APT_SHELL.
  */
-const WAITING = `${MANAGER_SHELL}
-${APT_SHELL}
-case $manager in
+export const LIST_UPDATES = `case $manager in
   apt)
     steps=$(simulate 2>&1); code=$?
     printf '%s\\n' "$steps"
@@ -103,7 +101,7 @@ export const LOOK_SCRIPT = scriptOf(
     { name: 'manager-versions', command: MANAGER_VERSIONS_SCRIPT },
     { name: 'kernels', command: KERNELS_SCRIPT },
     { name: 'lists', command: LISTS_AGE },
-    { name: 'waiting', command: WAITING },
+    { name: 'waiting', command: `${MANAGER_SHELL}\n${APT_SHELL}\n${LIST_UPDATES}` },
     LAST_UPGRADE,
   ],
   QUESTION_S,

@@ -136,10 +136,13 @@ function folderOf(id: string): string {
 
 /**
  * Starts the update unless this id has begun, and answers as `stateScript()` does. KillMode and TimeoutStopSec are those of Debian's
- * apt-daily-upgrade.service. systemd refuses a second unit of the same name.
+ * apt-daily-upgrade.service. systemd refuses a second unit of the same name. `corosync`: the only version of that package which
+ * may be installed; null for none.
  */
 // shellcheck allow SC2012: It sorts by time, and folderOf() allows only plain names.
-export function startScript(id: string, mayRemove: readonly string[] = []): string {
+export function startScript(id: string, mayRemove: readonly string[] = [], corosync?: string | null): string {
+  const agreed = ['-', ...mayRemove.map((name) => name.replace(/:.*/, ''))];
+  if (corosync !== undefined) agreed.push(`corosync=${corosync ?? ''}`);
   const command = `${folderOf(id)}
 ${MANAGER_SHELL}
 ${BY_HAND_SHELL}
@@ -148,7 +151,7 @@ ${STATE_SHELL}
 [ -z "$(by_hand)" ] || { echo by-hand "$(by_hand)"; exit 0; }
 put() { printf '%s\\n' "$2" > "$dir/$1.$$" && mv "$dir/$1.$$" "$dir/$1"; }
 umask 077
-mkdir -p "$dir" && put agreed ${quote(['-', ...mayRemove.map((name) => name.replace(/:.*/, ''))].join(' '))} && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
+mkdir -p "$dir" && put agreed ${quote(agreed.join(' '))} && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
 ls -t ${FOLDER} | tail -n +${KEPT_UPDATES + 1} | while read -r old; do rm -rf ${FOLDER}/"$old"; done
 said=$(systemd-run --quiet --collect --unit=ringmaster-update-${quote(id)}.service --description='Update of this node (Ringmaster)' \\
   -p KillMode=process -p TimeoutStopSec=900 -p IgnoreSIGPIPE=no /bin/sh "$dir/run" "$dir" 2>&1) ||

@@ -1,6 +1,7 @@
 /** Clones a guest of this node (qm clone, pct clone). A clone for another node is made here, and then migrates. */
 import { randomBytes } from 'node:crypto';
 import { guestFile } from '../../core/firewall/conf/index.ts';
+import { findSharedIdentity } from '../../core/guests/conf/shared-identity.ts';
 import { noteOfNumber } from '../backup/whose-backup.ts';
 import { containerSettings } from '../../core/guests/conf/container-settings.ts';
 import { changeGuest, newGuest, readGuest, type GuestConf } from '../../core/guests/conf/guest-conf.ts';
@@ -15,7 +16,7 @@ import { prepareRoot } from '../container/prepare-root.ts';
 import { editGuest, putNewGuest, whileLocked } from '../gate/edit-guest.ts';
 import { holdGuest, holdNumber, NumberTaken, throughGate } from '../gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, nameOf, toolOf, type NamedGuest } from '../guest-files.ts';
+import { guestFiles, findGuest, storagesOf, nameOf, toolOf, type NamedGuest } from '../guest-files.ts';
 import { migrateHaAware } from '../ha/ha-aware.ts';
 import { refuseAbsentTarget } from '../migration/migrate-guest.ts';
 import { cloneObstacle, refuse } from '../gate/obstacles.ts';
@@ -165,12 +166,13 @@ function optionsOf(source: GuestFile, { description, name, snapshot }: CloneRequ
 async function putClone(cloning: Cloning, number: HeldNumber, options: ReadonlyMap<string, string>): Promise<string[]> {
   const { place, ports, source } = cloning;
   const { kind, tree, vmid } = place;
-  const notes = sharedAddresses(options);
+  const notes: string[] = [];
   const rules = await readOrNull(tree, guestFile(source.vmid));
   let hasRules = false;
   const work = async (): Promise<string> => {
     const raw = source.conf.raw.map(([key, value]) => `${key}: ${value}\n`);
     const text = [newGuest(await cloneDisks(cloning, options)), ...raw].join('');
+    notes.push(...findSharedIdentity({ kind, vmid, conf: readGuest(text) }, await guestFiles(tree, null)));
     if (kind === 'container') notes.push(...(await giveIdentity(place, text)));
     await noteOfNumber(ports, vmid, { kind: 'made' });
     // The rules come first, so that no clone exists without them.
@@ -251,12 +253,3 @@ export function clonedOptions(kind: GuestKind, source: GuestConf, dice: Dice): M
   if (options.get('vmgenid')?.includes('-') === true) options.set('vmgenid', newUuid(dice));
   return options;
 }
-
-/** A sentence for each fixed IP address, which the clone shares with its source. */
-const sharedAddresses = (options: ReadonlyMap<string, string>): string[] =>
-  [...options]
-    .filter(([slot, value]) => /^(?:net|ipconfig)[0-9]+$/.test(slot) && /(?:^|,)ip6?=[^,]*\//.test(value))
-    .map(
-      ([slot]) =>
-        `${slot} has the same IP address as the original guest: change the address before you run both guests`,
-    );

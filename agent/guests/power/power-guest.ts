@@ -1,9 +1,10 @@
 /** Starts, stops, pauses and resets a guest of this node for a person. */
+import { findSharedAddresses } from '../../core/guests/conf/shared-identity.ts';
 import { readAgain } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { refuse, settingsObstacle } from '../gate/obstacles.ts';
-import { type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
+import { guestFiles, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { startHaAware, stopHaAware } from '../ha/ha-aware.ts';
 import { haGuest } from '../ha/ha-guests.ts';
@@ -65,7 +66,10 @@ async function act(
   signal: AbortSignal,
 ): Promise<readonly string[] | void> {
   const shutdown = { force, signal, ...(timeoutS !== undefined && { withinS: timeoutS }) };
-  if (operation === 'start') return startHaAware(ports, guest, { skipLock });
+  if (operation === 'start') {
+    const shared = findSharedAddresses(guest, await guestFiles(ports.tree, null));
+    return [...shared, ...(await startHaAware(ports, guest, { skipLock }))];
+  }
   if (operation === 'stop') return stopHaAware(ports, guest, { atOnce: true });
   if (operation === 'shutdown') return stopHaAware(ports, guest, shutdown);
   if (!(await runs(ports, guest))) throw new Error(`${nameOf(guest)} not running`);

@@ -6,6 +6,7 @@ import { readBackupName } from '../../core/guests/conf/backup-names.ts';
 import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { isOn } from '../../core/guests/conf/properties.ts';
+import { findSharedIdentity } from '../../core/guests/conf/shared-identity.ts';
 import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { overFormer } from '../../core/guests/conf/unused-disks.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
@@ -14,7 +15,7 @@ import { flushDisk } from '../disks/make-disk.ts';
 import { putNewGuest } from '../gate/edit-guest.ts';
 import { newThroughGate } from '../gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../gate/held-guest.ts';
-import { storagesOf, nameOf } from '../guest-files.ts';
+import { guestFiles, storagesOf, nameOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { startHaAware } from '../ha/ha-aware.ts';
 import type { GuestPorts } from '../guest-ports.ts';
@@ -113,6 +114,7 @@ async function putInPlace(unpacking: Unpacking, number: HeldNumber): Promise<{ m
       const over = overFormer(kind, unpacking.former ?? '', unpacked);
       notes.push(
         ...unpacked.notes,
+        ...findSharedIdentity({ kind, vmid, conf: readGuest(over.text) }, await guestFiles(ports.tree, null)),
         ...twinNotes(unpacked, vmid),
         ...over.kept.map((volume) => `${volume} is kept, because the backup did not replace it`),
       );

@@ -73,7 +73,7 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
       others.map((one) => one.text).join('\n'),
       request.unique === true,
     );
-    const whole = changeGuest(next, identity.changes);
+    const whole = changeGuest(next, identity);
     return {
       text: whole,
       sources,
@@ -83,7 +83,6 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
           ({ slot, volume }) => `${slot} (${volume}) is not in the backup, so the restored guest does not have it`,
         ),
         ...checkOptions('vm', whole, [...typed.value.keys()], nodeFacts()),
-        ...identity.notes,
       ],
     };
   } finally {
@@ -118,16 +117,15 @@ async function writeAll(
 }
 
 /**
- * Gives the guest its own id and network addresses where another guest has the same: libvirt refuses a second machine with one
- * id, and a network a second card with one address. `others`: the files of all other guests.
+ * Gives the guest its own id where another guest has the same, because libvirt refuses a second machine with one id, and new MAC
+ * addresses on request. `others`: the files of all other guests.
  */
 function ownIdentity(
   options: ReadonlyMap<string, string>,
   others: string,
   isUnique: boolean,
-): { readonly changes: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
+): ReadonlyMap<string, string> {
   const changes: Map<string, string> = new Map();
-  const notes: string[] = [];
   const smbios = new Map(readProperties(options.get('smbios1') ?? '', 'uuid'));
   const uuid = smbios.get('uuid');
   if (uuid === undefined || isUnique || others.includes(uuid))
@@ -136,10 +134,7 @@ function ownIdentity(
   if (options.get('vmgenid')?.includes('-') === true) changes.set('vmgenid', newUuid(randomBytes));
   for (const [slot, value] of options) {
     const mac = /^net[0-9]+$/.test(slot) ? /[0-9A-F]{2}(?::[0-9A-F]{2}){5}/i.exec(value)?.[0] : undefined;
-    if (mac === undefined) continue;
-    if (isUnique) changes.set(slot, value.replace(mac, newMac(randomBytes)));
-    else if (others.toUpperCase().includes(mac.toUpperCase()))
-      notes.push(`${slot} has the same MAC address as another guest: restore with --unique to run both guests`);
+    if (mac !== undefined && isUnique) changes.set(slot, value.replace(mac, newMac(randomBytes)));
   }
-  return { changes, notes };
+  return changes;
 }

@@ -8,8 +8,9 @@ import { repeated, secondsFrom, withLoginOptions, type LoginOptions } from '../o
 import { print, progress } from '../output.ts';
 import { buildReport, summarize, type Report } from '../report.ts';
 import { Session } from '../session.ts';
+import { openCommand } from './exec.ts';
 import { Notifier } from './notifier.ts';
-import { openCommand, openWebhook, openWebhookFile } from './receivers.ts';
+import { openWebhook, openWebhookFile } from './webhook.ts';
 
 interface WatchOptions extends LoginOptions {
   readonly webhook?: readonly string[];

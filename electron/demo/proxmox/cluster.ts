@@ -60,7 +60,10 @@ export class SimulatedCluster {
       expectedVotes: null,
       isWatchdogArmed: false,
     });
-    for (const guest of this.guests) if (guest.node === server.name) guest.isRunning = false;
+    for (const guest of this.guests.filter(({ node }) => node === server.name)) {
+      guest.isLost ||= guest.isRunning;
+      guest.isRunning = false;
+    }
   }
 
   boot(server: Server): void {
@@ -165,7 +168,9 @@ export class SimulatedCluster {
         .sort((a, b) => countGuests(a) - countGuests(b));
       if (guest.isHa && mustMove && !this.isDisarmed && target !== undefined) guest.node = target.name;
       const isHeld = guest.isStopped || (guest.isHa && this.isDisarmed) || this.shutdown?.isOpen === true;
-      if (this.isQuorate(this.server(guest.node)) && !isHeld) guest.isRunning = true;
+      if (!this.isQuorate(this.server(guest.node))) continue;
+      guest.isLost = false;
+      if (!isHeld) guest.isRunning = true;
     }
     for (const server of this.servers)
       if (this.isQuorate(server))

@@ -1,9 +1,10 @@
 /** Derives the links, the membership and the votes of the simulated servers from their running files and their cables. Pure. */
+import { quorumInEffect } from '../../../agent/core/conf/quorum-options.ts';
 import { bundledLinks } from '../../../agent/core/conf/defaults.ts';
 import { encryptionOf } from '../../../agent/core/conf/encryption.ts';
 import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import { majorityOf } from '../../../agent/core/quorum/majority.ts';
-import { OPEN_PORTS } from '../plan.ts';
+import { isOpenPort } from '../plan.ts';
 import type { Server } from './servers.ts';
 
 export const listNodes = (conf: string | null) => (conf === null ? [] : modelOf(conf).nodelist);
@@ -27,7 +28,7 @@ function findPort(from: Server, to: Server, link: number): number | null {
   if (network < 0 || from.cutLinks.includes(network) || to.cutLinks.includes(network)) return null;
   if (to.block?.isActive === true && to.block.addresses.includes(from.addresses[network] ?? '')) return null;
   const port = bundledLinks(modelOf(from.runningConf ?? ''), 'knet').find((entry) => entry.link === link)?.port ?? 0;
-  return port >= OPEN_PORTS.from && port <= OPEN_PORTS.to ? port : null;
+  return isOpenPort(port) ? port : null;
 }
 
 export function isLinkUp(a: Server, b: Server, link: number): boolean {
@@ -53,7 +54,7 @@ function countVotes(members: readonly Server[]): Partition {
     nodes.reduce((all, node) => all + node.votes, 0);
   const votes = sum(members.flatMap((member) => findEntry(member.runningConf, member) ?? []));
   const expectedVotes = Math.max(votes, members[0]?.expectedVotes ?? sum(conf.nodelist));
-  const quorum = conf.quorum.twoNode ? 1 : majorityOf(expectedVotes);
+  const quorum = quorumInEffect(conf).twoNode ? 1 : majorityOf(expectedVotes);
   return { members, votes, expectedVotes, quorum, isQuorate: votes >= quorum };
 }
 

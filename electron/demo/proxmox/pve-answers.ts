@@ -90,6 +90,12 @@ export function listFiles(cluster: SimulatedCluster, server: Server): Map<string
   return files;
 }
 
+/** pmxcfs repeats the last report of a node that has left. */
+function isListedAsRunning(cluster: SimulatedCluster, server: Server, { isLost, isRunning, node }: Guest): boolean {
+  const isReporting = cluster.partitionOf(server)?.members.some(({ name }) => name === node) === true;
+  return isRunning || (isLost === true && !isReporting);
+}
+
 /** `pvesh get /cluster/resources` */
 export const formatResources = (cluster: SimulatedCluster, server: Server): string =>
   JSON.stringify(
@@ -98,7 +104,7 @@ export const formatResources = (cluster: SimulatedCluster, server: Server): stri
       type: typeOf(guest),
       node: guest.node,
       name: guest.name,
-      status: guest.isRunning ? 'running' : 'stopped',
+      status: isListedAsRunning(cluster, server, guest) ? 'running' : 'stopped',
       cpu: (guest.vmid % 7) / 40 + 0.02,
       maxcpu: 2,
       mem: Math.floor(guest.memoryMb * MB * 0.6),

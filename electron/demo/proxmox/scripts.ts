@@ -100,6 +100,7 @@ const READS: readonly Rule[] = [
   ],
   [/^cd \/etc\/pve && limited 5 ls nodes/m, ({ cluster, server }) => formatFiles(listFiles(cluster, server))],
   [/pvesm status --content backup/, () => ''],
+  [/^print_key /m, ({ server }) => (server.key === null ? 'missing 0' : `${hash('sha256', server.key)} 256`)],
   [/^base64 < .*authkey/m, ({ server }) => server.key ?? fail('')],
 ];
 

@@ -64,6 +64,8 @@ export interface Guest {
   readonly memoryMb: number;
   node: string;
   isRunning: boolean;
+  /** It was running when its node failed, and that node has not reported since. */
+  isLost?: boolean;
   /** The user has stopped it, so nothing starts it. */
   isStopped: boolean;
 }

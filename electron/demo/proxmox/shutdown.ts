@@ -4,6 +4,7 @@ import type { Guest, Server } from './servers.ts';
 const STEP_MS = 1500;
 
 interface Cluster {
+  readonly servers: readonly Server[];
   readonly guests: readonly Guest[];
   readonly nowMs: number;
   isDisarmed: boolean;
@@ -57,8 +58,10 @@ export class SimulatedShutdown {
 
   #listAwaited(cluster: Cluster, server: Server): string[] {
     if (this.#phase !== 'starting') return [];
-    const missing = this.#servers.flatMap((other) => (other.bootMs === null ? other.name : []));
-    if (!cluster.isQuorate(server)) return ['quorum', ...missing];
+    const listOff = (servers: readonly Server[]): string[] =>
+      servers.flatMap(({ bootMs, name }) => (bootMs === null ? name : []));
+    if (!cluster.isQuorate(server)) return ['quorum', ...listOff(cluster.servers)];
+    const missing = listOff(this.#servers);
     return missing.length === 0 || this.#skipsNodes ? [] : ['nodes', ...missing];
   }
 
@@ -69,6 +72,7 @@ export class SimulatedShutdown {
       this.#logOnAll('Suspend HA');
     } else if (guest === undefined) {
       this.#phase = 'powering-off';
+      this.#nextMs += STEP_MS;
       this.#logOnAll('Power off');
     } else {
       guest.isRunning = false;

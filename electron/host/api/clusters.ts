@@ -1,4 +1,5 @@
 /** Types for clusters on the page: members, links, and what a removed node leaves behind. */
+import type { Builds } from '../../../agent/core/conf/builds.ts';
 import type { FencingSetup } from '../../../agent/core/conf/watchdogs/fencing-setup.ts';
 import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import type { HealthComparison } from '../../../agent/core/health/baseline/compare.ts';
@@ -179,6 +180,8 @@ export interface ClusterState {
   readonly watchdog?: ArmedWatchdog;
   /** Missing with our agent, without HA software, and when no node has told. */
   readonly fencing?: FencingSetup;
+  /** The builds of Corosync 3 on its nodes. Missing when none is known. */
+  readonly builds?: Builds;
   /** Missing until a failure drill was run with these settings. */
   readonly drill?: DrillView;
   /** Its last rolling update or reboot; missing when none is known. */

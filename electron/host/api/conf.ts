@@ -68,6 +68,8 @@ export interface ApplyConfRequest {
   readonly disarmHa?: boolean | undefined;
   /** Raises the timers of the plan in the same trial. */
   readonly raiseTimers?: boolean | undefined;
+  /** Applies despite the `quorumLoss` of the plan, to test the rollback. */
+  readonly allowQuorumLoss?: boolean | undefined;
   readonly text: string;
   readonly baseDigest: string;
   readonly method: ApplyMethod;

@@ -28,6 +28,8 @@ export interface ShownResource extends HaResource {
 export interface ShownRule extends HaRule {
   /** The rule or group of Proxmox VE, by its name there. */
   readonly origin?: string;
+  /** It is for all nodes but those that it lists. */
+  readonly isNegative?: true;
   /** Why HA does not apply it. */
   readonly unused?: string;
 }

@@ -9,9 +9,17 @@ export interface ShutdownRequest {
 
 /**
  * `cancel` starts the guests again. `force` powers off the guests that are overdue. `skip-nodes` and `skip-storage` end a wait of the
- * start. `dismiss` only removes the record of this app.
+ * start. `join-nodes` starts the cluster services on nodes that took no part, and `force-quorum` goes on without nodes that are off.
+ * `dismiss` only removes the record of this app.
  */
-export type ShutdownAnswer = 'cancel' | 'force' | 'skip-nodes' | 'skip-storage' | 'dismiss';
+export type ShutdownAnswer =
+  | 'cancel'
+  | 'force'
+  | 'skip-nodes'
+  | 'skip-storage'
+  | 'join-nodes'
+  | 'force-quorum'
+  | 'dismiss';
 
 export interface ShutdownView {
   readonly id: string;
@@ -28,7 +36,17 @@ export interface ShutdownView {
   /** The administrator has to decide something, or a step has failed. */
   readonly needsAttention: boolean;
   /** The answers that apply now, with the texts of their buttons. */
-  readonly answers: readonly { readonly kind: ShutdownAnswer; readonly text: string }[];
+  readonly answers: readonly {
+    readonly kind: ShutdownAnswer;
+    readonly text: string;
+    /** A statement that the administrator must confirm first, and the nodes that it is about. */
+    readonly confirmation?: string;
+    readonly nodes?: readonly string[];
+  }[];
+  /** The nodes were seen to power off. Otherwise `off` may only mean that this computer has lost its connection. */
+  readonly isSeenOff: boolean;
+  /** Of the nodes that were offline at the shutdown. */
+  readonly offlineHosts: readonly HostAddress[];
   /** `activity`: the last line of the node's log; null while the node does not respond. */
   readonly nodes: readonly { readonly name: string; readonly host: HostAddress; readonly activity: string | null }[];
 }

@@ -37,6 +37,7 @@ export interface CallContext extends DriverContext {
   readonly rolling: RollingRuns;
   readonly shutdowns: Shutdowns;
   events(): HostEvent[];
+  dismissDamage(notices: readonly string[]): void;
   snapshot(): Snapshot;
   /** Pushes the present state to every page soon. */
   changed(): void;

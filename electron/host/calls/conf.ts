@@ -51,6 +51,7 @@ const applyRequest = z.object({
   confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
   disarmHa: z.boolean().optional(),
   raiseTimers: z.boolean().optional(),
+  allowQuorumLoss: z.boolean().optional(),
 });
 
 export const confCalls = {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { dismissSetAside, fileVersion, listSetAside, readSetAsideFile } from '../drivers/agent/file-history.ts';
 import { filesOn } from '../drivers/pick-driver.ts';
-import type { Calls } from './call.ts';
+import type { CallContext, Calls } from './call.ts';
 import { id, isMissing, seenFile, treePath } from './schemas.ts';
 
 /** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can roll back. */
@@ -20,6 +20,12 @@ const fileContents = z
   .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not valid base64.');
 
 const setAsideId = z.string().regex(/^[0-9a-f]{8}$/, 'This is not a valid ID of set-aside changes.');
+
+/** Proxmox VE sends no news of a changed file, so the last health check would stand until the next regular one. */
+function checkAgain({ changed, checkups, fleet }: CallContext, hostId: string, ...paths: readonly string[]): void {
+  const cluster = fleet.clusters().find(({ members }) => members.some((member) => member.hostId === hostId));
+  if (cluster !== undefined && paths.some((path) => checkups.treeChanged(cluster.id, path))) changed();
+}
 
 export const fileCalls = {
   listPage: {
@@ -44,17 +50,26 @@ export const fileCalls = {
   writeFile: {
     input: z.tuple([id, changedPath, fileContents, seenFile]),
     permission: 'changes',
-    run: ({ fleet }, hostId, path, contents, seen) => filesOn(fleet, hostId).writeFile(path, contents, seen),
+    run: (context, hostId, path, contents, seen) =>
+      filesOn(context.fleet, hostId)
+        .writeFile(path, contents, seen)
+        .finally(() => checkAgain(context, hostId, path)),
   },
   removeFile: {
     input: z.tuple([id, changedPath, seenFile]),
     permission: 'changes',
-    run: ({ fleet }, hostId, path, seen) => filesOn(fleet, hostId).removeFile(path, seen),
+    run: (context, hostId, path, seen) =>
+      filesOn(context.fleet, hostId)
+        .removeFile(path, seen)
+        .finally(() => checkAgain(context, hostId, path)),
   },
   renameFile: {
     input: z.tuple([id, changedPath, changedPath]),
     permission: 'changes',
-    run: ({ fleet }, hostId, from, to) => filesOn(fleet, hostId).renameFile(from, to),
+    run: (context, hostId, from, to) =>
+      filesOn(context.fleet, hostId)
+        .renameFile(from, to)
+        .finally(() => checkAgain(context, hostId, from, to)),
   },
   makeFolder: {
     input: z.tuple([id, changedPath]),

@@ -110,6 +110,11 @@ export const hostCalls = {
       context.changed();
     },
   },
+  dismissDamage: {
+    input: z.tuple([z.array(z.string())]),
+    permission: 'always',
+    run: (context, notices) => context.dismissDamage(notices),
+  },
   markCluster: {
     input: z.tuple([id, z.object({ colour: z.enum(CLUSTER_COLOURS).nullable(), readOnly: z.boolean() })]),
     permission: 'always',

@@ -14,7 +14,10 @@ export const shutdownCalls = {
   shutdowns: { input: z.tuple([]), permission: 'always', run: ({ shutdowns }) => shutdowns.read() },
   startCluster: { input: z.tuple([id]), permission: 'changes', run: ({ shutdowns }, own) => shutdowns.start(own) },
   answerShutdown: {
-    input: z.tuple([id, z.enum(['cancel', 'force', 'skip-nodes', 'skip-storage', 'dismiss'])]),
+    input: z.tuple([
+      id,
+      z.enum(['cancel', 'force', 'skip-nodes', 'skip-storage', 'join-nodes', 'force-quorum', 'dismiss']),
+    ]),
     permission: 'changes',
     run: ({ shutdowns }, own, answer) => shutdowns.answer(own, answer),
   },

@@ -1,11 +1,10 @@
 /** Stores each drill as one file in the settings folder. The desktop app and the command may use the same folder. */
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { drillSchema, type Drill } from '../../../agent/core/drill/drill.ts';
-import { replaceFile } from '../../../agent/os/durable-file.ts';
 import type { ClusterState } from '../api.ts';
 import { isOfDemo } from '../fleet/demo-runs.ts';
-import { oneAtATime, saving } from '../saving.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { listFolder, readStore, updateStore, type Store } from '../stores/store.ts';
 
 type Cluster = Pick<ClusterState, 'members' | 'name' | 'simulated'>;
 
@@ -16,15 +15,21 @@ export const listHostMarks = ({ members, simulated }: Cluster): string[] =>
     ...(simulated || first === undefined ? [] : [`${name} ${first.address}`]),
   ]);
 
-export class DrillFiles {
-  readonly #folder: string;
-  readonly #warn: (message: string) => void;
-  readonly #known = new Map<string, Drill>();
-  readonly #unreadable = new Set<string>();
+export const DRILL_FOLDER = 'drills';
 
-  constructor(settingsDirectory: string, warn: (message: string) => void) {
-    this.#folder = join(settingsDirectory, 'drills');
-    this.#warn = warn;
+export const drillStore = (name: string): Store<Drill> => ({
+  name,
+  loss: 'That drill is not listed. A newer version of Ringmaster may have written it.',
+  staysDamaged: true,
+  decode: decodeJson(drillSchema),
+});
+
+export class DrillFiles {
+  readonly #directory: string;
+  readonly #known = new Map<string, Drill>();
+
+  constructor(settingsDirectory: string) {
+    this.#directory = settingsDirectory;
     this.reload();
   }
 
@@ -45,40 +50,21 @@ export class DrillFiles {
   }
 
   reload(): void {
-    for (const name of existsSync(this.#folder) ? readdirSync(this.#folder) : [])
-      if (/^[0-9a-z-]+\.json$/.test(name)) this.#read(name.slice(0, -'.json'.length));
+    for (const name of listFolder(this.#directory, DRILL_FOLDER).names) {
+      if (!/^[0-9a-z-]+\.json$/.test(name)) continue;
+      const drill = readStore(this.#directory, drillStore(join(DRILL_FOLDER, name))).value;
+      if (drill !== null) this.#known.set(name.slice(0, -'.json'.length), drill);
+    }
   }
 
   /** Stores what `change` makes of the present record, which another process may have written. Throws a sentence. */
   update(drill: Drill, change: (present: Drill) => Drill = (present) => present): Drill {
-    const file = this.#fileOf(drill.id);
     const keep = (next: Drill): Drill => (this.#known.set(next.id, next), next);
     // The demo leaves nothing on the disk.
     if (drill.hosts.some(isOfDemo)) return keep(change(this.#known.get(drill.id) ?? drill));
-    saving(file, () => mkdirSync(this.#folder, { recursive: true, mode: 0o700 }));
-    return oneAtATime(file, () => {
-      const next = change(this.#read(drill.id) ?? drill);
-      saving(file, () => replaceFile(file, `${JSON.stringify(next)}\n`, 0o600));
-      return keep(next);
-    });
-  }
-
-  #read(id: string): Drill | null {
-    const file = this.#fileOf(id);
-    if (!existsSync(file)) return null;
-    try {
-      const drill = drillSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
-      this.#known.set(id, drill);
-      return drill;
-    } catch {
-      if (!this.#unreadable.has(id))
-        this.#warn(`${file} is damaged or was written by a newer version of the app, so that drill is not listed.`);
-      this.#unreadable.add(id);
-      return null;
-    }
-  }
-
-  #fileOf(id: string): string {
-    return join(this.#folder, `${id}.json`);
+    let next = drill;
+    const store = drillStore(join(DRILL_FOLDER, `${drill.id}.json`));
+    updateStore(this.#directory, store, ({ value }) => (next = change(value ?? drill)));
+    return keep(next);
   }
 }

@@ -25,10 +25,10 @@ export class Drills {
   #isClosed = false;
 
   /** `resumes`: it takes up the drills of a process that has ended. */
-  constructor(settingsDirectory: string, warn: (message: string) => void, context: () => DrillContext, resumes = true) {
+  constructor(settingsDirectory: string, context: () => DrillContext, resumes = true) {
     if (!resumes) clearInterval(this.#timer);
     this.#context = context;
-    this.#files = new DrillFiles(settingsDirectory, warn);
+    this.#files = new DrillFiles(settingsDirectory);
   }
 
   addTo(cluster: ClusterView): ClusterView {

@@ -1,4 +1,4 @@
-/** Collects the facts for the plan of a drill. Changes nothing. */
+/** Collects the facts for the plan of a drill. Changes nothing, except for a test message in the log of each node. */
 import { counted } from '../../../agent/core/counted.ts';
 import { victimOf, type DrillPlan, type DrillRequest } from '../../../agent/core/drill/drill.ts';
 import { planDrill, toLoss } from '../../../agent/core/drill/plan.ts';
@@ -20,6 +20,7 @@ import { driverOf } from '../drivers/pick-driver.ts';
 import { assessAgain } from '../drivers/repair/collect-evidence.ts';
 import { askedNode } from '../drivers/stop-work.ts';
 import type { Acknowledgements } from '../fleet/acknowledgements.ts';
+import { checkLogs } from './check-logs.ts';
 import { acceptsConnection } from './watch-service.ts';
 
 export interface DrillContext extends DriverContext {
@@ -59,6 +60,14 @@ async function findUnmanagedMachines(facts: Facts, { name, shell }: AskedNode): 
     : [];
 }
 
+/** dlm_controld asks for a fencing by itself, whatever no-quorum-policy says (dlm.conf(5)). */
+async function checkDlm({ name, shell }: AskedNode): Promise<string[]> {
+  const settings = await shell('! pidof dlm_controld > /dev/null || dlm_tool dump_config');
+  return /^enable_quorum_fencing=0/m.test(settings) && !/^enable_fencing=0/m.test(settings)
+    ? [`DLM on ${name} has enable_quorum_fencing=0, so it could fence the other nodes. Cut the power instead.`]
+    : [];
+}
+
 async function warnOfReplicas(victim: AskedNode): Promise<string[]> {
   const { replications } = await tasksOn(victim);
   return [...new Set(replications.flatMap(({ id, vmid }) => (id === null ? [] : vmid)))].map(
@@ -93,6 +102,8 @@ export async function prepareDrill(
   const loss = toLoss(facts.cluster, request.fault);
   const nodes = cluster.members.map((member) => askedNode(fleet, member));
   const victim = nodes.find(({ name }) => name === victimOf(request.fault));
+  // The plan names a node that is offline by itself.
+  const survivors = nodes.filter((node, index) => node !== victim && cluster.members[index]?.state === 'member');
   const manager = cluster.adopted?.manager;
   const [forecast, warnings, ...asked] = await Promise.all([
     victim ? driver.forecastFailure(context, clusterId, loss) : null,
@@ -102,7 +113,14 @@ export async function prepareDrill(
     victim && manager === 'pacemaker'
       ? orReason(`The virtual machines of ${victim.name} are unknown`, findUnmanagedMachines(facts, victim))
       : [],
+    victim &&
+    request.fault.kind === 'isolate' &&
+    !cluster.simulated &&
+    findPacemaker(facts)?.cib?.options.fencing?.hasDlm
+      ? orReason(`The DLM settings of ${victim.name} are unknown`, checkDlm(victim))
+      : [],
     checkWatch(cluster, request),
+    cluster.simulated ? [] : checkLogs(fleet, clusterId, survivors),
   ]);
   const { clusters, operations } = context.snapshot();
   const shown = clusters.find(({ id }) => id === clusterId) ?? cluster;

@@ -14,6 +14,7 @@ import { assessAgain, assessLastSeen } from '../drivers/repair/collect-evidence.
 import { askedNode } from '../drivers/stop-work.ts';
 import { followLogs } from '../incidents/cluster-incidents.ts';
 import type { Running } from '../operations.ts';
+import { SKEW_MS } from './check-logs.ts';
 import { clearVictim } from './move-workloads.ts';
 import { prepareDrill, type DrillContext } from './prepare-drill.ts';
 import { formatNote } from '../task-log/change-notes.ts';
@@ -24,8 +25,6 @@ const POLL_MS = 2000;
 const SCRIPT_MS = 15_000;
 /** Without the logs of all remaining nodes for this long, the drill has no result. */
 const BLIND_MS = 90_000;
-/** The clocks of the nodes may be behind the app's. */
-const SKEW_MS = 3_600_000;
 /** No drill lasts longer than this after its block, so later lines are not read. */
 const LONGEST_MS = 3_600_000;
 

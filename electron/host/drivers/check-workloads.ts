@@ -36,12 +36,15 @@ const WAITS = {
 export function checkWorkloads(reader: WorkloadReader, restores: boolean, waits = WAITS): WorkloadCheck {
   const before = reader.recall();
   const limitMs = before !== null && isProxmox(before.primary.observation) ? waits.proxmoxMs : waits.pacemakerMs;
+  const listedBefore = restores ? reader.listGuests().catch(() => null) : Promise.resolve(null);
   const read = async (): Promise<MissingWorkloads[]> => {
+    const guestsBefore = await listedBefore;
     // The guests come first, so that one which starts in between is seen running.
     const guests = await reader.listGuests().catch((error: unknown) => ({ error }));
     const now = await reader.assess();
     if (!now.primary.isLive) throw new Error('No node is responding.');
-    if (guests === null || !('error' in guests)) return findMissingWorkloads({ before, now, guests, restores });
+    if (guests === null || !('error' in guests))
+      return findMissingWorkloads({ before, now, guests, guestsBefore, restores });
     const missing = findMissingWorkloads({ before, now, guests: null, restores });
     if (restores && missing.length === 0) throw guests.error;
     return missing;

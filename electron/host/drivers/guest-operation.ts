@@ -16,7 +16,7 @@ interface GuestWork {
   readonly guests: readonly GuestView[];
   readonly cancellable: boolean;
   /** Throws with a sentence when the guest cannot be changed. Nothing has begun then. */
-  prepare(guest: GuestView, request: OwnRequest): { readonly hostId: string; run(running: Running): Promise<void> };
+  prepare(guest: GuestView, request: OwnRequest): { readonly hostId: string; run(running: Running): Promise<unknown> };
 }
 
 /** Returns the id of the operation. Throws when a guest of the request is gone, or its node cannot be reached. */

@@ -2,15 +2,13 @@
  * Stores the past events that the administrator has acknowledged, such as fencings: acknowledged.json in the settings directory.
  * Acknowledging must work without quorum and in read-only mode, so it does not depend on the cluster. An older release leaves this file alone.
  */
-import { join } from 'node:path';
 import * as z from 'zod';
 import { RECENT_MS, type Acknowledgement } from '../../../agent/core/health/past-events.ts';
 import type { Inferred } from '../../../agent/core/inferred.ts';
-import { readFileOrNull } from '../../../agent/os/durable-file.ts';
-import { writeSettings } from '../settings.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { examineStore, readStore, updateStore, type Store } from '../stores/store.ts';
 import { isOfDemo } from './demo-runs.ts';
 
-const FILE = 'acknowledged.json';
 const VERSION = 1;
 
 /** `savedMs` is by this computer's clock, which may differ from that of the nodes. */
@@ -24,17 +22,27 @@ const record = z.object({
 });
 const file = z.object({ version: z.literal(VERSION), events: z.array(record) });
 
+export const ACKNOWLEDGED: Store<z.infer<typeof file>> = {
+  name: 'acknowledged.json',
+  loss: 'Warnings that you have acknowledged may be shown again.',
+  decode: decodeJson(file, VERSION),
+};
+
 type SavedEvent = Inferred<typeof record>;
 
 export class Acknowledgements {
   readonly #directory: string;
-  readonly #warn: (message: string) => void;
   #events: readonly SavedEvent[];
 
-  constructor(directory: string, warn: (message: string) => void) {
+  constructor(directory: string) {
     this.#directory = directory;
-    this.#warn = warn;
-    this.#events = this.#load();
+    this.#events = readStore(directory, ACKNOWLEDGED).value?.events ?? [];
+  }
+
+  /** Takes what another process has saved since. A damaged file changes nothing. */
+  reload(): void {
+    const { fault, value } = examineStore(this.#directory, ACKNOWLEDGED);
+    if (fault === null) this.#events = value?.events ?? [];
   }
 
   of(clusterId: string): Acknowledgement[] {
@@ -45,20 +53,11 @@ export class Acknowledgements {
   add(clusterId: string, events: readonly Acknowledgement[], nowMs = Date.now()): void {
     const added = events.map((event) => ({ clusterId, ...event, savedMs: nowMs }));
     const isNeeded = ({ savedMs }: SavedEvent): boolean => nowMs - savedMs < 2 * RECENT_MS;
-    const contents = () => ({ version: VERSION, events: [...this.#load().filter(isNeeded), ...added] });
-    if (!isOfDemo(clusterId)) writeSettings(this.#directory, FILE, contents);
+    if (!isOfDemo(clusterId))
+      updateStore(this.#directory, ACKNOWLEDGED, ({ value }) => ({
+        version: VERSION,
+        events: [...(value?.events ?? []).filter(isNeeded), ...added],
+      }));
     this.#events = [...this.#events, ...added];
-  }
-
-  /** Losing the file only brings some warnings back, so the next acknowledgement replaces a damaged one. */
-  #load(): readonly SavedEvent[] {
-    const path = join(this.#directory, FILE);
-    try {
-      const text = readFileOrNull(path)?.toString('utf8');
-      return text === undefined ? [] : file.parse(JSON.parse(text)).events;
-    } catch {
-      this.#warn(`${path} cannot be read, so warnings that were acknowledged may be shown again.`);
-      return [];
-    }
   }
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { checkUp, listNews, type ExaminedNode } from '../../../agent/core/health/full-check/checkup.ts';
 import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { askOverlapping, readSections, textOf, type Question } from '../../../agent/core/tool-output/sections.ts';
 import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/os/ask-node.ts';
 import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/read-host/full-check/questions.ts';
@@ -98,6 +99,7 @@ async function examine(
     members,
     hasAgent: hasAgent(observation),
     usesCorosync: engine === 'corosync',
+    conf: valueOf(observation.diskConf),
     mayHaveLinkDown: facts.linksDown.length > 0 || islands.length > 1,
   };
   const questions = [...(isUnwatched ? OF_SIMULATED : []), ...questionsFor(subject)];

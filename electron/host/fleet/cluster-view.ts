@@ -1,4 +1,5 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
+import { listBuilds } from '../../../agent/core/health/observation/host-state.ts';
 import { armedWatchdogOf } from '../../../agent/core/health/observation/watchdog.ts';
 import { forecastMembership } from '../../../agent/core/health/forecast/membership.ts';
 import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
@@ -182,6 +183,12 @@ export function clusterView(
   // Our agents read a trial from /etc/pve, where it never ends for a node that is cut off. Any other host tells of its own timer.
   const onTrial = reachable.filter((host) => host.observation.agent.state !== 'known' || confirming.includes(host));
   const workloads = listPlacements(facts);
+  const builds = listBuilds(
+    facts.hosts.flatMap(({ nodeId, observation }) => {
+      const member = members.find((listed) => listed.nodeId === nodeId);
+      return member === undefined ? [] : { name: member.name, observation };
+    }),
+  );
 
   const view: ClusterState = {
     id,
@@ -215,6 +222,7 @@ export function clusterView(
     rejectedConf: findRejectedConf(facts.hosts),
     ...(watchdog !== undefined && { watchdog }),
     ...(fencing !== undefined && { fencing }),
+    ...(builds.length > 0 && { builds }),
     adopted: null,
   };
   const trial = confTrial(view, reachable, previous?.trial ?? null, nowMs);

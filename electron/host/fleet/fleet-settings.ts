@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { HostAddress } from '../api.ts';
 import type { SavedMark } from '../cluster-marks.ts';
-import { EMPTY, unusableSecrets, loadSettings, saveSettings, type Saved } from '../settings.ts';
+import { EMPTY, loadSettings, saveSettings, type Saved } from '../settings.ts';
 import { withoutDefaultName } from './host-names.ts';
 
 export type ListedHosts = Saved['hosts'];
@@ -26,8 +26,6 @@ export interface Visit {
 const MAX_HOSTS = 1000;
 
 export class FleetSettings {
-  /** Sentences about files that could not be used. */
-  readonly warnings: readonly string[];
   /** The hosts of the last start. */
   readonly hosts: ListedHosts;
   marks: readonly SavedMark[];
@@ -41,11 +39,10 @@ export class FleetSettings {
   #unsaved = '';
 
   constructor(directory: string, visit?: Visit) {
-    const { warning, hosts, marks, maintenance } =
-      visit === undefined ? loadSettings(directory) : { ...visit.saved, hosts: EMPTY.hosts, warning: null };
+    const { hosts, marks, maintenance } =
+      visit === undefined ? loadSettings(directory) : { ...visit.saved, hosts: EMPTY.hosts };
     this.#visit = visit;
     this.#directory = directory;
-    this.warnings = visit === undefined ? [warning, unusableSecrets(directory)].flatMap((one) => one ?? []) : [];
     this.hosts = hosts.map(({ id, host }) => ({ id, host: withoutDefaultName(host) }));
     this.marks = marks;
     this.maintenance = maintenance;

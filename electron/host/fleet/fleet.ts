@@ -104,7 +104,7 @@ export class Fleet {
       warning === null ? this.#changed() : this.#note('warning', warning),
     );
     this.tray = new TraySetting(options.settingsDirectory);
-    for (const warning of this.#settings.warnings) this.#note('warning', warning);
+
     for (const { id, host } of this.#settings.hosts) this.#open(id, host, null);
     for (const host of options.capture?.hosts ?? []) this.#hosts.set(host.id, host);
     this.#ageTimer = setTimeout(() => this.#checkAge());

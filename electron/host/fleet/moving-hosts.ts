@@ -2,18 +2,16 @@
  * Remembers both addresses of a host until its address change has ended: moving-hosts.json in the settings directory. The nodes decide
  * without the app, so the Hosts list may have the address that lost. An older release leaves this file alone.
  */
-import { join } from 'node:path';
 import * as z from 'zod';
 import type { Inferred } from '../../../agent/core/inferred.ts';
-import { messageOf } from '../../../agent/core/result.ts';
-import { readFileOrNull } from '../../../agent/os/durable-file.ts';
 import type { ConnectionState, HostAddress } from '../api.ts';
-import { savedAddress, writeSettings } from '../settings.ts';
+import { savedAddress } from '../settings.ts';
 import { openConnection } from '../ssh/connection.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { readStore, updateStore, type Store } from '../stores/store.ts';
 import type { Fleet } from './fleet.ts';
 import type { RemoteHost } from './remote-host.ts';
 
-const FILE = 'moving-hosts.json';
 const VERSION = 1;
 const POLL_MS = 2000;
 /** The polls after which a refused login is repeated. fail2ban bans an address after five failures. */
@@ -24,6 +22,12 @@ const LOST: readonly ConnectionState['kind'][] = ['unreachable', 'unknown-key', 
 
 const record = z.object({ id: z.string(), entries: z.array(savedAddress).readonly(), sinceMs: z.number() });
 const file = z.object({ version: z.literal(VERSION), hosts: z.array(record) });
+
+export const MOVING_HOSTS: Store<z.infer<typeof file>> = {
+  name: 'moving-hosts.json',
+  loss: 'If a host is unreachable after an address change, enter its other address under Hosts.',
+  decode: decodeJson(file, VERSION),
+};
 
 type MovingHost = Inferred<typeof record>;
 
@@ -49,17 +53,15 @@ async function respondsAt(host: RemoteHost, entry: HostAddress): Promise<boolean
 export class MovingHosts {
   readonly #directory: string;
   readonly #fleet: Fleet;
-  readonly #warn: (message: string) => void;
   readonly #refusedPolls = new WeakMap<RemoteHost, number>();
   #hosts: readonly MovingHost[];
   #timer: NodeJS.Timeout | undefined;
 
   /** `resumes`: it also follows the hosts that were saved earlier. */
-  constructor(directory: string, fleet: Fleet, warn: (message: string) => void, resumes = true) {
+  constructor(directory: string, fleet: Fleet, resumes = true) {
     this.#directory = directory;
     this.#fleet = fleet;
-    this.#warn = warn;
-    this.#hosts = resumes ? this.#load() : [];
+    this.#hosts = resumes ? (readStore(directory, MOVING_HOSTS).value?.hosts ?? []) : [];
     this.#schedule();
   }
 
@@ -110,19 +112,10 @@ export class MovingHosts {
   /** Keeps the records that another running app has saved. */
   #replace(id: string, next: readonly MovingHost[]): void {
     const change = (hosts: readonly MovingHost[]): MovingHost[] => [...hosts.filter((own) => own.id !== id), ...next];
-    writeSettings(this.#directory, FILE, () => ({ version: VERSION, hosts: change(this.#load()) }));
+    updateStore(this.#directory, MOVING_HOSTS, ({ value }) => ({
+      version: VERSION,
+      hosts: change(value?.hosts ?? []),
+    }));
     this.#hosts = change(this.#hosts);
-  }
-
-  #load(): readonly MovingHost[] {
-    const path = join(this.#directory, FILE);
-    try {
-      const text = readFileOrNull(path)?.toString('utf8');
-      return text === undefined ? [] : file.parse(JSON.parse(text)).hosts;
-    } catch (error) {
-      const reason = error instanceof z.ZodError ? 'it is damaged, or from a newer version' : messageOf(error);
-      this.#warn(`${path} cannot be read: ${reason}. If a host is unreachable, enter its other address under Hosts.`);
-      return [];
-    }
   }
 }

@@ -2,17 +2,14 @@
  * Stores which nodes are off on purpose: off-nodes.json in the settings directory. Pacemaker has no shared file system, and a mark must
  * not need quorum, so the cluster does not store it. An older release leaves this file alone.
  */
-import { renameSync } from 'node:fs';
-import { join } from 'node:path';
 import * as z from 'zod';
 import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
 import type { Inferred } from '../../../agent/core/inferred.ts';
 import { messageOf } from '../../../agent/core/result.ts';
-import { readFileOrNull } from '../../../agent/os/durable-file.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
-import { writeSettings } from '../settings.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { examineStore, readStore, updateStore, type Store } from '../stores/store.ts';
 
-const FILE = 'off-nodes.json';
 const VERSION = 1;
 
 /** A node that is still online this long after it was marked loses its mark, which would otherwise hide a later crash. */
@@ -29,6 +26,12 @@ const record = z.object({
   isDemo: z.literal(true).optional(),
 });
 const file = z.object({ version: z.literal(VERSION), nodes: z.array(record) });
+
+export const OFF_NODES: Store<z.infer<typeof file>> = {
+  name: 'off-nodes.json',
+  loss: 'Nodes that you have marked as off may be reported as failed.',
+  decode: decodeJson(file, VERSION),
+};
 
 export type OffRecord = Inferred<typeof record>;
 
@@ -70,15 +73,18 @@ const isSameNode = (a: OffRecord, b: OffRecord): boolean =>
 export class OffMarks {
   readonly #directory: string;
   readonly #warn: (message: string) => void;
-  readonly #putsAside: boolean;
   #records: readonly OffRecord[];
 
-  /** `putsAside`: a file that cannot be read is renamed. */
-  constructor(directory: string, warn: (message: string) => void, putsAside = true) {
-    this.#putsAside = putsAside;
+  constructor(directory: string, warn: (message: string) => void) {
     this.#directory = directory;
     this.#warn = warn;
-    this.#records = this.#load();
+    this.#records = readStore(directory, OFF_NODES).value?.nodes ?? [];
+  }
+
+  /** Takes what another process has saved since. A damaged file changes nothing. */
+  reload(): void {
+    const { fault, value } = examineStore(this.#directory, OFF_NODES);
+    if (fault === null) this.#records = value?.nodes ?? [];
   }
 
   get isEmpty(): boolean {
@@ -101,7 +107,7 @@ export class OffMarks {
       ...(next === null ? [] : [next]),
     ];
     if (known.isDemo !== true)
-      writeSettings(this.#directory, FILE, () => ({ version: VERSION, nodes: change(this.#load()) }));
+      updateStore(this.#directory, OFF_NODES, ({ value }) => ({ version: VERSION, nodes: change(value?.nodes ?? []) }));
     this.#records = change(this.#records);
   }
 
@@ -120,31 +126,6 @@ export class OffMarks {
       }
     }
     return this.#records !== before;
-  }
-
-  #load(): readonly OffRecord[] {
-    const path = join(this.#directory, FILE);
-    try {
-      const text = readFileOrNull(path)?.toString('utf8');
-      if (text === undefined) return [];
-      const nodes = readRecords(text);
-      if (nodes !== null) return nodes;
-      if (!this.#putsAside) throw new Error('it is damaged, or from a newer version');
-      const aside = `${path}.unreadable-${Date.now()}`;
-      renameSync(path, aside);
-      this.#warn(`${path} is damaged, or from a newer version. It is kept as ${aside}, and no node is marked as off.`);
-    } catch (error) {
-      this.#warn(`${path} cannot be read: ${messageOf(error)}`);
-    }
-    return [];
-  }
-}
-
-function readRecords(text: string): readonly OffRecord[] | null {
-  try {
-    return file.parse(JSON.parse(text)).nodes;
-  } catch {
-    return null;
   }
 }
 

@@ -1,22 +1,29 @@
 /** The paths that the user has chosen, by their handles. The recent ones are stored, so the open file keeps its handle across a restart. */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename } from 'node:path';
 import * as z from 'zod';
-import { replaceFile } from '../../../agent/os/durable-file.ts';
 import type { LocalFile } from '../api.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { readStore, updateStore, type Store } from '../stores/store.ts';
 
 const MAX_RECENT = 10;
 const storedFiles = z.object({ recent: z.array(z.object({ handle: z.string(), path: z.string() })) });
 
+export const RECENT_FILES: Store<z.infer<typeof storedFiles>> = {
+  name: 'recent-files.json',
+  loss: 'The list of recent files is empty.',
+  decode: decodeJson(storedFiles),
+};
+
 export class FileHandles {
-  readonly #listFile: string;
+  readonly #directory: string;
   readonly #granted = new Map<string, LocalFile>();
   #recent: readonly LocalFile[];
 
   constructor(settingsDirectory: string) {
-    this.#listFile = join(settingsDirectory, 'recent-files.json');
-    this.#recent = this.#load();
+    this.#directory = settingsDirectory;
+    const recent = readStore(settingsDirectory, RECENT_FILES).value?.recent ?? [];
+    this.#recent = recent.map((file) => ({ ...file, name: basename(file.path) }));
     for (const file of this.#recent) this.#granted.set(file.handle, file);
   }
 
@@ -46,21 +53,12 @@ export class FileHandles {
     this.#store(this.#recent.filter(isKept));
   }
 
-  #load(): LocalFile[] {
-    try {
-      const { recent } = storedFiles.parse(JSON.parse(readFileSync(this.#listFile, 'utf8')));
-      return recent.map((file) => ({ ...file, name: basename(file.path) }));
-    } catch {
-      return [];
-    }
-  }
-
   #store(recent: readonly LocalFile[]): void {
     this.#recent = recent;
     try {
-      mkdirSync(dirname(this.#listFile), { recursive: true, mode: 0o700 });
-      const stored = { recent: recent.map(({ handle, path }) => ({ handle, path })) };
-      replaceFile(this.#listFile, `${JSON.stringify(stored)}\n`, 0o600);
+      updateStore(this.#directory, RECENT_FILES, () => ({
+        recent: recent.map(({ handle, path }) => ({ handle, path })),
+      }));
     } catch {
       // The list still works until the app ends. After a restart, Save asks for the path again.
     }

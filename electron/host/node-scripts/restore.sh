@@ -11,6 +11,7 @@ roll_back() {
   note_joins # only: rolling-restart
   if ! can_restore; then leave_incomplete 'The new file was kept, because Corosync would not work with the old one.'
   elif restore_file; then
+    put_back_key # only: authkey
     # After a reboot Corosync starts with the old file.
     if [ -e "$dir/restarted" ] && ! runs_new_file; then :
     elif [ "$method" = reload ]; then reload_old_file; restart_qdevice
@@ -26,6 +27,8 @@ roll_back() {
 runs_new_file() { runs_version "$version" && { [ "$version" != 0 ] || [ ! -e "$dir/booted-old" ]; }; }
 
 leave_incomplete() { result=${1%.}; echo "$1" > "$dir/incomplete"; }
+
+put_back_key() { restore_key "$dir" || leave_incomplete "The old file is back, but the previous $authkey could not be restored."; }
 
 can_restore() {
   # If only some nodes returned to the lower config_version, their Corosync would exit at its next start. So where one node

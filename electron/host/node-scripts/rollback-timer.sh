@@ -19,6 +19,7 @@
 #   installed, loaded      the app has replaced the file; it has begun to restart services
 #   disarmed, stopped.*    this node has yet to arm HA; the HA services that the app has stopped for that
 #   sbd.*, drop-in.*, timeout-raised   the timers that were raised with the file (timers.sh)
+#   key-digest, back.key   the SHA-256 of the authkey that came with the file; the one that it has replaced (authkey.sh)
 #   restarted, booted-old  this node has rebooted during the trial; it did not have the new file when Corosync started
 #   revert                 the app asks for a rollback, with the reason
 #   decided, why           "confirmed" or "reverted", and the reason
@@ -26,7 +27,7 @@
 #   read                   an app has read the report
 # shellcheck disable=SC2034 # The included scripts read the variables of this one.
 dir=$1
-for part in node.sh stack.sh health.sh ha.sh timers.sh firewall.sh restore.sh timer-service.sh settings; do
+for part in node.sh stack.sh health.sh ha.sh timers.sh authkey.sh firewall.sh restore.sh timer-service.sh settings; do
   [ -e "$dir/$part" ] || exit 0
   . "$dir/$part"
 done
@@ -109,7 +110,7 @@ done
 
 if [ "$subject" != ha ] && [ "$(decided)" = reverted ] && ! is_over; then
   why=$(cat "$dir/why" 2>/dev/null)
-  if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then restore_timers; report 'The new file was not installed yet.'
+  if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then put_back_key; restore_timers; report 'The new file was not installed yet.'
   elif [ "$subject" = firewall ]; then put_back_firewall # only: firewall
   else roll_back; fi
 fi

@@ -1,6 +1,7 @@
 /** The shell scripts that run as root on nodes without the agent. A bundle has their texts in place of these calls (build/node-scripts.ts). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { GUEST_LOCKS_SHELL } from '../../../agent/core/tool-output/guest-locks.ts';
 import { RUNNING_GUESTS_SHELL } from '../../../agent/core/tool-output/proxmox-guests.ts';
 import { WATCHDOG_SHELL } from '../../../agent/core/tool-output/proxmox-ha.ts';
 import { COPY_DATABASE } from '../../../agent/core/tool-output/pve-database.ts';
@@ -16,6 +17,7 @@ export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
 export const TIMERS_SHELL = readScript('timers.sh');
+export const AUTHKEY_SHELL = readScript('authkey.sh');
 export const MEMBERSHIP_SHELL = `${STACK_SHELL}${readScript('membership.sh')}`;
 export const CRM_FACTS_SHELL = readScript('crm-facts.sh');
 export const FIREWALL_SHELL = readScript('firewall.sh');
@@ -44,7 +46,7 @@ export const RENAME_PROXMOX_SHELL = `${STANDALONE_SHELL}${RENAME_TRACES_SHELL}${
 export const RENAME_PCS_SHELL = `${EDIT_FILES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-pcs.sh')}`;
 export const SHUTDOWN_UNIT = readScript('ringmaster-shutdown.service');
 export const SHUTDOWN_SHELL = `${NODE_SHELL}${HA_SHELL}${JOB_SHELL}list_proxmox_guests() { ${RUNNING_GUESTS_SHELL}; }
-${readScript('shutdown-peers.sh')}${readScript('shutdown-workloads.sh')}${readScript('shutdown.sh')}`;
+${GUEST_LOCKS_SHELL}${readScript('shutdown-peers.sh')}${readScript('shutdown-tasks.sh')}${readScript('shutdown-guests.sh')}${readScript('shutdown-resources.sh')}${readScript('shutdown-ha.sh')}${readScript('shutdown.sh')}`;
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
 export const TIMER_FILES: Readonly<Record<string, string>> = {
@@ -55,6 +57,7 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
   'health.sh': HEALTH_SHELL,
   'ha.sh': HA_SHELL,
   'timers.sh': TIMERS_SHELL,
+  'authkey.sh': AUTHKEY_SHELL,
   'firewall.sh': FIREWALL_SHELL,
   'timer-service.sh': TIMER_SERVICE_SHELL,
   unit: readScript('ringmaster-trial.service'),

@@ -61,9 +61,11 @@ delete_corosync_files() {
   [ ! -d /var/lib/corosync ] || find /var/lib/corosync -maxdepth 1 ! -type d -delete
 }
 
-# One command deletes both, so that an interruption cannot leave a standalone node with the cluster's HA configuration.
+# One command deletes all, so that an interruption cannot leave a standalone node with the cluster's HA configuration.
+# Since Proxmox VE 9.3, the node would keep the ID of the cluster. pmxcfs allows its deletion only in local mode.
 delete_cluster_files() {
-  if [ -z "$drops_ha" ]; then limited 30 rm -f /etc/pve/corosync.conf; else delete_ha_files corosync.conf; fi
+  [ -z "$drops_ha" ] || { delete_ha_files corosync.conf cluster-id; return; }
+  limited 30 rm -f /etc/pve/corosync.conf /etc/pve/cluster-id
 }
 
 separate() {

@@ -1,8 +1,9 @@
 #!/bin/sh
 # The job that shuts a cluster down, and restores it after the next boot or a cancellation. Every node runs it.
-# Needs job.sh, shutdown-peers.sh and shutdown-workloads.sh. drivers/shutdown/job-files.ts writes the file "settings".
+# Needs job.sh and the other files shutdown-*.sh. drivers/shutdown/job-files.ts writes the file "settings".
 #
-# The app reads "state", and answers with files: answer.cancel, answer.force.VMID, answer.skip-nodes and answer.skip-storage.
+# The app reads "state", and answers with files: answer.cancel, answer.force.VMID, answer.skip-nodes, answer.force-quorum and
+# answer.skip-storage. A line of the log that begins with "Note: " is for the administrator, and is no failure.
 # A node powers off only when all have posted "stopped". A node that has posted it never posts "abort", so the two exclude each other.
 
 . "$dir/settings"
@@ -74,37 +75,6 @@ wait_for_jobs() {
   done
 }
 
-stop_guests() {
-  rm -f "$dir"/stopping.*
-  for id; do
-    true > "$dir/stopping.$id"
-    { stop_guest "$id"; rm -f "$dir/stopping.$id"; } &
-    sleep 0.5
-  done
-  while ls "$dir"/stopping.* > /dev/null 2>&1; do
-    overdue=$(cd "$dir" && find . -name 'overdue.*' | sed 's/.*\.//' | sort -n | xargs)
-    tell "$phase${overdue:+ guests $overdue}"
-    sleep 1
-  done
-  wait
-  tell "$phase"
-}
-
-wait_for_resources() {
-  end=$(( $(now) + 300 ))
-  while :; do
-    poll_shutdown
-    if status=$(read_resources); then
-      left=$(echo "$status" | list_active | cut -d ' ' -f 1 | sort -u | xargs)
-      [ -n "$left" ] || break
-      [ "$(now)" -ge "$end" ] || left=$(echo "$status" | list_blocked | xargs)
-      tell "$phase${left:+ resources $left}"
-    fi
-    sleep 2
-  done
-  tell "$phase"
-}
-
 # wait_while SECONDS COMMAND...
 wait_while() {
   end=$(( $(now) + $1 ))
@@ -119,7 +89,7 @@ has_earlier_nodes() {
 }
 
 # pcsd and pcsd-ruby sometimes hang when they are stopped (ClusterLabs/pcs, issue 780). During the power-off, systemd would wait
-# 90 s for each. sshd has stopped by then, so the node would look off while it is still on.
+# 90 s for each.
 stop_pcsd() {
   for unit in pcsd pcsd-ruby; do
     ! systemctl is-active --quiet "$unit" || limited 5 systemctl stop "$unit" || systemctl kill --signal=KILL "$unit"
@@ -130,16 +100,24 @@ stop_pcsd() {
 power_off() {
   tell powering-off
   mark powering-off
+  # The app asks every two seconds. Without this state it could not tell the power-off from a lost connection.
+  sleep 3
   if [ "$has_pacemaker" = yes ]; then
     run 'Stop Pacemaker' limited 300 systemctl stop pacemaker
     wait_while 300 runs_pacemaker_anywhere
   fi
   ! has_word "$monitors" "$self" || wait_while 300 has_earlier_nodes
   [ "$has_pacemaker" != yes ] || stop_pcsd
+  end_old_lrm
   logger -t ringmaster "cluster: notice: $(name_of "$self") powers off for the cluster shutdown started by $author"
   # systemd starts a failed job again.
   run 'Power off' systemctl --no-block poweroff || exit 1
   exit 0
+}
+
+record_workloads() {
+  [ "$has_pacemaker" != yes ] || record_resources || return 1
+  if [ "$kind" = pacemaker ]; then true > "$dir/guests"; else record_guests; fi
 }
 
 shut_down() {
@@ -149,6 +127,10 @@ shut_down() {
     mark properties
   fi
   wait_for_jobs
+  if [ "$kind" != pacemaker ]; then
+    end_tasks
+    meet tasks
+  fi
   once suspended 'Suspend HA' suspend_ha
   if [ "$ha" = proxmox-services ]; then
     must 'Stop pve-ha-lrm' stop_ha_service pve-ha-lrm 300
@@ -169,6 +151,7 @@ shut_down() {
     stop_guests $(guests_of_step "$step")
     meet "down$step"
   done
+  [ "$kind" = pacemaker ] || stop_backups
   # shellcheck disable=SC2046 # Somebody may have started a guest since.
   stop_guests $(list_running)
   if [ "$has_pacemaker" = yes ]; then
@@ -184,17 +167,33 @@ shut_down() {
   power_off
 }
 
+list_offline() { for node; do has_word "$online" "$node" || name_of "$node"; done | xargs; }
+
+# The administrator has confirmed that the missing nodes are off. The file has the command, which depends on the quorum rules.
+force_quorum() {
+  [ -s "$dir/answer.force-quorum" ] && mv "$dir/answer.force-quorum" "$dir/force-quorum.sh" || return 0
+  echo 'Start without the missing nodes'
+  limited 60 sh "$dir/force-quorum.sh"
+}
+
+tell_no_quorum() {
+  # shellcheck disable=SC2086 # Each ID is a word.
+  missing=$(list_offline $nodes $absent)
+  if has_word "$online" "$self"; then tell "$phase quorum${missing:+ $missing}"; else tell "$phase engine"; fi
+}
+
 # Waits without a limit for quorum, and then for a while for the nodes that are missing.
 wait_for_nodes() {
   end=''
   while :; do
     if read_members; then end=${end:-$(( $(now) + wait_s ))}; else end=''; fi
-    lacking=$(for node in $nodes; do has_word "$online" "$node" || name_of "$node"; done | xargs)
+    # shellcheck disable=SC2086 # Each ID is a word.
+    lacking=$(list_offline $nodes)
     if [ -n "$end" ]; then
       [ -n "$lacking" ] && has_rebooted && ! have_others_begun || return 0
       if [ "$(now)" -ge "$end" ] || [ -e "$dir/answer.skip-nodes" ]; then echo "The cluster has started without $lacking."; return 0; fi
       tell "$phase nodes $lacking"
-    else tell "$phase quorum${lacking:+ $lacking}"; fi
+    else tell_no_quorum; force_quorum; fi
     sleep 1
   done
 }
@@ -212,7 +211,7 @@ is_writable() { limited 20 sh -c 'true > "$1" && rm "$1"' sh "/etc/pve/$prefix.$
 
 # Fails when the others have finished without this node.
 poll_start() {
-  until read_members && read_keys; do tell "$phase quorum"; sleep 1; done
+  until read_members && read_keys; do tell_no_quorum; sleep 1; done
   has_word "$keys" open
 }
 
@@ -246,32 +245,36 @@ wait_for_ceph() {
   while is_ceph_inactive && [ "$(now)" -lt "$end" ] && [ ! -e "$dir/answer.skip-storage" ]; do tell "$phase storage Ceph"; sleep 3; done
 }
 
-# Each guest waits for its own storages, because an earlier guest may serve one of them.
-wait_for_storages() {
-  storage_end=${storage_end:-$(( $(now) + wait_s ))}
-  [ -e "$dir/active" ] || list_storages > "$dir/active"
-  while lacking=$(list_missing_storages "$1"); [ -n "$lacking" ] && [ "$(now)" -lt "$storage_end" ] && [ ! -e "$dir/answer.skip-storage" ]; do
-    tell "$phase storage $lacking"
-    sleep 3
-    list_storages > "$dir/active"
+# Returns once everything has run for 20 s, in which HA takes over and monitors it. Something that is missing gets a minute.
+wait_until_steady() {
+  end=$(( $(now) + 60 )) steady_at=$(( $(now) + 20 ))
+  while :; do
+    if [ -z "$(list_stopped_guests; list_missing_resources)" ]; then [ "$(now)" -lt "$steady_at" ] || return 0
+    elif [ "$(now)" -ge "$end" ]; then return 0
+    else steady_at=$(( $(now) + 20 )); fi
+    sleep 4
   done
-  tell "$phase"
 }
 
-start_guest() {
-  [ -n "$(conf_of "$1")" ] && ! is_pacemaker_guest "$1" && ! is_running "$1" || return 0
-  wait_for_storages "$1"
-  run "Start $(guest_name "$1")" limited 1800 "$(tool_of "$1")" start "$1" && sleep "$(setting_of "$1" 3 0)"
+check_workloads() {
+  [ -s "$dir/resources" ] || [ -n "$(list_former_guests)" ] || return 0
+  tell "$phase check"
+  echo 'Check that everything keeps running'
+  wait_until_steady
+  check_guests
+  [ "$has_pacemaker" != yes ] || run 'Check the resources' check_resources
 }
 
 restore() {
+  ! has_rebooted || is_marked booted || { echo Booted; mark booted; }
   mark restoring
   if has_rebooted; then phase=starting; else phase=undoing; fi
   tell "$phase"
-  rm -f "$dir/active" "$dir"/overdue.*
-  touch "$dir/guests" "$dir/resources" "$dir/storages"
+  rm -f "$dir/active" "$dir/answer.force-quorum" "$dir"/overdue.*
+  rm -rf "$dir"/interrupted.*
+  touch "$dir/guests" "$dir/resources" "$dir/storages" "$dir/on-fail"
   # shellcheck disable=SC2086 # The list has one word for each unit.
-  [ -z "$engine_units" ] || until run 'Start Corosync' systemctl start $engine_units; do tell "$phase quorum"; sleep 10; done
+  [ -z "$boot_units" ] || until run 'Start the cluster services' systemctl start $boot_units; do tell "$phase engine"; sleep 10; done
   run 'Wait for all nodes' wait_for_nodes
   tell "$phase"
   release_boot
@@ -285,11 +288,12 @@ restore() {
   gather up
   [ "$has_ceph" != yes ] || ! has_rebooted || wait_for_ceph
   ! is_marked noout || ! poll_start || run 'Unset noout in Ceph' limited 60 ceph osd unset noout
+  while read -r id <&3; do ! is_pacemaker_guest "$id" || unlock_guest "$id"; done 3< "$dir/guests"
+  [ "$kind" != proxmox ] || ! has_rebooted || remove_backup_locks
   if [ "$has_pacemaker" = yes ]; then
     while read -r id <&3; do ! is_pacemaker_guest "$id" || wait_for_storages "$id"; done 3< "$dir/guests"
     gather storages
     insist ha 'Start all resources' start_resources
-    ! poll_start || run 'Check the resources' check_resources
   fi
   for step in $(seq "$steps"); do
     for id in $(guests_of_step "$step"); do start_guest "$id"; done
@@ -297,6 +301,8 @@ restore() {
   done
   [ "$ha" != proxmox ] || insist ha 'Arm HA' arm_proxmox_ha
   [ "$ha" != proxmox-services ] || insist ha 'Restore the states of the HA resources' restore_ha_states
+  ! is_marked scheduler || systemctl --no-block start pvescheduler
+  check_workloads
   if poll_start && is_leader; then gather finished; remove_keys
   else until ! poll_start || post "finished.$self"; do sleep 1; done; fi
   if is_marked powering-off; then finish 'done'; else finish undone; fi

@@ -28,7 +28,7 @@ active_ha_units() {
 
 # A standalone node has quorum. Its HA manager would take the other nodes for dead, and start their guests.
 # Further arguments name other files in /etc/pve.
-# shellcheck disable=SC2120 # separate.sh passes one.
+# shellcheck disable=SC2120 # separate.sh passes some.
 delete_ha_files() {
   (cd /etc/pve && limited 30 rm -f "$@" ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
 }

@@ -2,13 +2,15 @@
  * Saves the progress of each rolling update or reboot that the app controls, as one file in the settings folder. The desktop app and
  * the browser app may use the same folder.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { replaceFile } from '../../../agent/os/durable-file.ts';
 import type { Run } from '../../../agent/core/rolling/run.ts';
 import { RUN_FORMAT, runSchema } from '../../../agent/core/rolling/stored.ts';
 import { oneAtATime, saving } from '../saving.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { listFolder, readStore, type Store } from '../stores/store.ts';
 
 export interface LedRun {
   readonly run: Run;
@@ -53,13 +55,24 @@ const stored = z.object({
   ledMs: z.number(),
 });
 
+export const RUN_FOLDER = 'rolling';
+
+export const runStore = (name: string): Store<LedRun> => ({
+  name,
+  loss: 'A rolling update or reboot may be unfinished. A newer version of Ringmaster may have written the file.',
+  staysDamaged: true,
+  decode: decodeJson(stored),
+});
+
 export class RunFiles {
+  readonly #directory: string;
   readonly #folder: string;
   readonly #unreadable = new Set<string>();
   #known = new Map<string, LedRun>();
 
   constructor(settingsDirectory: string) {
-    this.#folder = join(settingsDirectory, 'rolling');
+    this.#directory = settingsDirectory;
+    this.#folder = join(settingsDirectory, RUN_FOLDER);
     this.reload();
   }
 
@@ -74,7 +87,7 @@ export class RunFiles {
   }
 
   reload(): void {
-    const names = existsSync(this.#folder) ? readdirSync(this.#folder) : [];
+    const { names } = listFolder(this.#directory, RUN_FOLDER);
     this.#known = new Map();
     for (const name of names) if (/^[0-9a-z-]+\.json$/.test(name)) this.read(name.slice(0, -'.json'.length));
   }
@@ -84,12 +97,10 @@ export class RunFiles {
     const file = this.#fileOf(id);
     this.#known.delete(id);
     this.#unreadable.delete(id);
-    try {
-      const { cluster, hosts, ledMs, run } = stored.parse(JSON.parse(readFileSync(file, 'utf8')));
-      this.#known.set(id, { cluster, hosts, ledMs, run });
-    } catch {
-      if (unreadableIn(file) !== null) this.#unreadable.add(id);
-    }
+    const { value } = readStore(this.#directory, runStore(join(RUN_FOLDER, `${id}.json`)));
+    if (value !== null)
+      this.#known.set(id, { cluster: value.cluster, hosts: value.hosts, ledMs: value.ledMs, run: value.run });
+    else if (unreadableIn(file) !== null) this.#unreadable.add(id);
     return this.#known.get(id) ?? null;
   }
 

@@ -215,8 +215,11 @@ export async function routeTo(
   }
   release();
   const reason = `${last.address} cannot reach ${target.address}: ${through.message}`;
-  return err({ kind: 'unreachable', reason });
+  return err({ kind: 'unreachable', reason, ...(isRefusal(through) && { refused: true }) });
 }
+
+/** A jump host with OpenSSH passes on the text of its errno, and the protocol has no code for it. */
+const isRefusal = ({ message: toolError }: Error): boolean => toolError.endsWith('Connection refused');
 
 export const jumpWords = ({ user, address, port }: SshTarget): string =>
   `${user === '' ? '' : `${user}@`}${address.includes(':') ? `[${address}]` : address}:${port}`;

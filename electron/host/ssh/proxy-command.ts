@@ -1,8 +1,7 @@
 /** Runs a command whose input and output are the connection to an SSH server (ssh_config(5), ProxyCommand). */
-import { spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
-import { endProcessTree } from '../../../agent/os/run-program.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
+import { startUserCommand } from '../user-command.ts';
 
 export interface ProxyCommand {
   /** Closing the stream ends the command, and the end of the command closes the stream. */
@@ -18,13 +17,8 @@ const LAST_WORDS_WITHIN_MS = 200;
 /** The user's shell runs the command, as with ssh(1). */
 // shellcheck allow unquoted command: It is the user's own ProxyCommand.
 export function runProxyCommand(command: string): ProxyCommand {
-  const isWindows = process.platform === 'win32';
-  const child = spawn(isWindows ? command : `exec ${command}`, {
-    shell: isWindows ? true : (process.env['SHELL'] ?? '/bin/sh'),
-    // A process group of its own, so that all parts of a pipeline end together.
-    detached: !isWindows,
-    windowsHide: true,
-  });
+  const line = process.platform === 'win32' ? command : `exec ${command}`;
+  const { child, end } = startUserCommand(process.env['SHELL'] ?? '/bin/sh', line);
   let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-MAX_WORDS)));
   // @ts-expect-error Node accepts a pair of its own streams, but @types/node 26 declares only web streams.
@@ -37,20 +31,7 @@ export function runProxyCommand(command: string): ProxyCommand {
   });
   const ended = new Promise((resolve) => child.once('close', resolve));
   void ended.then(() => stream.destroy());
-  stream.on('close', () => {
-    if (child.pid === undefined) return;
-    if (isWindows) {
-      // Windows has neither signals nor process groups. The number of a process that has ended may be another's by now.
-      if (child.exitCode === null) endProcessTree(child.pid);
-      return;
-    }
-    try {
-      // Signal the whole group even when its first process has ended, because others may be left.
-      process.kill(-child.pid, 'SIGHUP');
-    } catch {
-      // The process has ended already.
-    }
-  });
+  stream.on('close', end);
   return {
     stream,
     lastWords: async () => {

@@ -2,13 +2,13 @@
  * Passwords and passphrases that the user wants remembered, in secrets.json of the settings directory. They are encrypted
  * with a key that only the system's keychain holds. Without a keychain nothing is remembered.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { LastingQuestion, SecretQuestion } from '../api.ts';
-import { SECRETS_VERSION, writeSettings } from '../settings.ts';
+import { decodeJson } from '../stores/formats.ts';
+import { readStore, updateStore, type Store } from '../stores/store.ts';
 import { sameQuestion } from './credentials.ts';
 
 /** Given by the shell that the app runs in. */
@@ -21,12 +21,12 @@ export interface Keychain {
   isExposed?(sealed: Buffer): boolean;
 }
 
-const FILE = 'secrets.json';
+const VERSION = 1;
 /** The system may ask the user to unlock the keychain. Meanwhile hosts wait, but not for ever. */
 const UNLOCK_WITHIN_MS = 60_000;
 
 const file = z.object({
-  version: z.literal(SECRETS_VERSION),
+  version: z.literal(VERSION),
   secrets: z.array(
     z.object({
       host: z.string(),
@@ -36,6 +36,12 @@ const file = z.object({
     }),
   ),
 });
+
+export const SECRETS: Store<z.infer<typeof file>> = {
+  name: 'secrets.json',
+  loss: 'You may have to enter saved passwords again.',
+  decode: decodeJson(file, VERSION),
+};
 type Sealed = z.infer<typeof file>['secrets'][number];
 
 export class RememberedSecrets {
@@ -71,7 +77,7 @@ export class RememberedSecrets {
       const resealed = keychain.decrypt(Buffer.from(sealed, 'base64')).then((value) => this.seal(value));
       anew.set(sealed, await resealed.catch(() => null));
     }
-    const fault = `An earlier version stored passwords in ${join(this.#directory, FILE)} without a keychain, so anyone who can read that file or a copy of it can read them.`;
+    const fault = `An earlier version stored passwords in ${join(this.#directory, SECRETS.name)} without a keychain, so anyone who can read that file or a copy of it can read them.`;
     try {
       this.#change((secrets) =>
         secrets.flatMap((one) => {
@@ -134,9 +140,9 @@ export class RememberedSecrets {
   /** Another running app may have remembered other secrets meanwhile: they stay. */
   #change(edit: (secrets: readonly Sealed[]) => readonly Sealed[]): void {
     let secrets = this.#secrets;
-    writeSettings(this.#directory, FILE, () => {
-      secrets = edit(load(this.#directory));
-      return { version: SECRETS_VERSION, secrets };
+    updateStore(this.#directory, SECRETS, ({ value }) => {
+      secrets = edit(value?.secrets ?? []);
+      return { version: VERSION, secrets };
     });
     if (this.#keychain !== null) this.#secrets = secrets;
   }
@@ -145,11 +151,4 @@ export class RememberedSecrets {
 const without = (secrets: readonly Sealed[], host: string, question?: SecretQuestion): Sealed[] =>
   secrets.filter((one) => one.host !== host || (question !== undefined && !sameQuestion(one.question, question)));
 
-/** A damaged file is ignored: the user is asked again. */
-function load(directory: string): readonly Sealed[] {
-  try {
-    return file.parse(JSON.parse(readFileSync(join(directory, FILE), 'utf8'))).secrets;
-  } catch {
-    return [];
-  }
-}
+const load = (directory: string): readonly Sealed[] => readStore(directory, SECRETS).value?.secrets ?? [];

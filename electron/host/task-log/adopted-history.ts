@@ -10,6 +10,8 @@ import { messageOf } from '../../../agent/core/result.ts';
 import type { EndedApply } from '../api.ts';
 import { trialBaseline } from '../../../agent/core/health/observation/trial-state.ts';
 import { saveLine } from '../saving.ts';
+import { checkLines, parseJson } from '../stores/formats.ts';
+import type { Store } from '../stores/store.ts';
 
 const trial = z.object({
   id: z.string(),
@@ -52,7 +54,15 @@ type Line = z.infer<typeof line>;
 /** An apply as it was when the nodes were armed: the nodes keep no text of it once it is over. */
 export type BegunApply = Extract<Line, { begun: unknown }>['begun'];
 
-const FILE = 'adopted-applies.jsonl';
+const ofNewerApp = z.object({ format: z.number().gt(1) });
+
+export const APPLIES: Store<never> = {
+  name: 'adopted-applies.jsonl',
+  loss: 'Some changes of corosync.conf are missing from the history.',
+  staysDamaged: true,
+  decode: checkLines((text) => line.or(ofNewerApp).safeParse(parseJson(text)).success),
+};
+
 const MAX_ENTRIES = 50;
 
 export class AdoptedHistory {
@@ -65,7 +75,7 @@ export class AdoptedHistory {
 
   /** `warn` gets a sentence when an end cannot be written. Without a directory, all lines stay in memory. */
   constructor(directory: string | null, warn: (message: string) => void) {
-    this.#file = directory === null ? null : join(directory, FILE);
+    this.#file = directory === null ? null : join(directory, APPLIES.name);
     this.#warn = warn;
   }
 

@@ -2,9 +2,8 @@
  * Serves the app for browsers on the same port at each start. A browser stores data of the page, such as unsaved edits,
  * separately for each port.
  */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { replaceFile } from '../../../agent/os/durable-file.ts';
+import { BROWSER_PORT } from '../stores/app-stores.ts';
+import { readStore, updateStore } from '../stores/store.ts';
 import type { BrowserServer } from './server.ts';
 
 /**
@@ -14,13 +13,11 @@ export async function onUsualPort(
   settingsDirectory: string,
   serve: (port: number) => Promise<BrowserServer>,
 ): Promise<BrowserServer> {
-  const file = join(settingsDirectory, 'browser-port');
-  const usual = existsSync(file) ? Number(readFileSync(file, 'utf8')) : NaN;
-  if (Number.isInteger(usual) && usual >= 1024 && usual <= 65_535) return serve(usual).catch(() => serve(0));
+  const usual = readStore(settingsDirectory, BROWSER_PORT).value;
+  if (usual !== null) return serve(usual).catch(() => serve(0));
   const server = await serve(0);
   try {
-    mkdirSync(settingsDirectory, { recursive: true, mode: 0o700 });
-    replaceFile(file, `${server.port}\n`);
+    updateStore(settingsDirectory, BROWSER_PORT, () => server.port);
   } catch {
     // On a full or read-only disk, the next start uses another port.
   }

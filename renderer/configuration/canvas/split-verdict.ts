@@ -1,4 +1,5 @@
 /** Describes the outcome of a network split into two sides. Pure. */
+import { quorumInEffect } from '../../../agent/core/conf/quorum-options.ts';
 import { listHeuristics } from '../../../agent/core/conf/qdevice-faults.ts';
 import { isMajority } from '../../../agent/core/quorum/majority.ts';
 import type { Tone } from '../../words/host-words.ts';
@@ -54,7 +55,7 @@ function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outco
   if (ownVotes >= quorum && isMajority(ownVotes, expectedVotes))
     return 'The nodes on this side have the majority of the votes.';
   if (side.deviceVotes === 0)
-    return ring.conf.quorum.autoTieBreaker
+    return quorumInEffect(ring.conf).autoTieBreaker
       ? `This side contains the auto_tie_breaker node (${ring.conf.quorum.autoTieBreakerNode ?? 'lowest'}).`
       : 'With two_node, the node with the lower ID keeps quorum.';
   const hasHeuristics = listHeuristics(ring.conf).length > 0;

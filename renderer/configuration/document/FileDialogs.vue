@@ -25,7 +25,7 @@ function promptOf({ detail = '', kind, name }: FileQuestion): Prompt {
     case 'unsaved':
       return {
         title: `Save the changes to ${name}?`,
-        text: 'Your changes will be lost if you do not save them.',
+        text: 'If you do not save them, you can get them back from the File menu only until you close the app.',
         buttons: [
           ['Don’t save', 'discard', 'secondary'],
           ['Save', 'save', 'primary'],
@@ -52,7 +52,7 @@ function promptOf({ detail = '', kind, name }: FileQuestion): Prompt {
     case 'replace-draft':
       return {
         title: 'Replace your draft?',
-        text: `Your changes to the corosync.conf of ${name} have not been applied, and will be replaced.`,
+        text: `Your changes to the corosync.conf of ${name} have not been applied, and will be replaced. You can undo that.`,
         buttons: [['Replace draft', 'discard', 'danger']],
       };
   }

@@ -2,9 +2,12 @@
 import { whyNotConf } from '../../../agent/core/intake/recognize.ts';
 import { useToasts } from '../../stores/toasts.ts';
 import { saveFile } from '../../ui/save-file.ts';
+import type { EditEvent } from '../edit-state.ts';
 import { DEFAULT_NAME, useLocalConf } from '../local-file.ts';
 import { readUpload } from './file-access.ts';
 import { useClusterFileCommands } from './file-commands.ts';
+
+type Replacement = Extract<EditEvent, { kind: 'replaced' }>['action'];
 
 interface ClusterEditor {
   state(): {
@@ -16,17 +19,17 @@ interface ClusterEditor {
   };
   /** Opens the plan, which applies nothing until the user confirms it. */
   review(): void;
-  setText(text: string): void;
+  replace(text: string, action: Replacement): void;
 }
 
 interface DraftImports {
   /** Asks before it replaces changes. Resolves to false when the user cancels. */
-  importText(text: string): Promise<boolean>;
+  importText(text: string, action?: Replacement): Promise<boolean>;
   importFile(file: File): Promise<boolean>;
 }
 
 /** Call it in `setup`. */
-export function useClusterFiles({ review, setText, state }: ClusterEditor): DraftImports {
+export function useClusterFiles({ replace, review, state }: ClusterEditor): DraftImports {
   const local = useLocalConf();
   const toasts = useToasts();
   useClusterFileCommands({
@@ -40,12 +43,12 @@ export function useClusterFiles({ review, setText, state }: ClusterEditor): Draf
     },
   });
 
-  async function importText(text: string): Promise<boolean> {
+  async function importText(text: string, action: Replacement = 'import'): Promise<boolean> {
     const { isChanged, name } = state();
     if (isChanged && (await local.ask({ kind: 'replace-draft', name })) !== 'discard') return false;
     // A link may have switched to another cluster while the question was open.
     if (state().name !== name) return false;
-    setText(text);
+    replace(text, action);
     return true;
   }
   return {

@@ -13,7 +13,7 @@ import type { LocalFile, ReadOutcome } from '../../../electron/host/api.ts';
 import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileText } from './file-format.ts';
 
 /** The program that the file is validated for; '' detects it from the baseline. */
-export type ValidationTarget = '' | 'corosync3' | 'proxmox' | 'corosync2' | 'bundled';
+export type ValidationTarget = '' | 'corosync3' | 'corosync3.2' | 'proxmox' | 'corosync2' | 'bundled';
 
 /** How the file on disk differs from the last read or save. */
 type DiskChange =
@@ -42,6 +42,8 @@ export interface LocalDocument extends FileText {
   readonly profile: ProfileId | '';
   readonly isReadOnly: boolean;
   readonly diskChange: DiskChange | null;
+  /** The document before its changes were discarded, until the next save. It is not stored. */
+  readonly beforeDiscard: LocalDocument | null;
 }
 
 export type DocumentEvent =
@@ -53,6 +55,7 @@ export type DocumentEvent =
   | { readonly kind: 'baseline-reset' }
   /** Goes back to the saved text, or to the file on disk if that has changed. */
   | { readonly kind: 'discarded' }
+  | { readonly kind: 'discard-undone' }
   | { readonly kind: 'disk-read'; readonly outcome: ReadOutcome }
   | {
       readonly kind: 'saved';
@@ -68,7 +71,14 @@ export type DocumentSource = Pick<LocalDocument, 'name' | 'text'> &
 
 export function createDocument(id: string, source: DocumentSource): LocalDocument {
   const { format = UNIX_FORMAT, text } = source;
-  const defaults = { file: null, digest: null, onlyCopy: null, target: '', diskChange: null } as const;
+  const defaults = {
+    file: null,
+    digest: null,
+    onlyCopy: null,
+    target: '',
+    diskChange: null,
+    beforeDiscard: null,
+  } as const;
   const opened = { saved: { text, format }, baseline: text, highestVersion: configVersionOf(text) };
   return { ...defaults, profile: '', isReadOnly: false, ...source, id, format, ...opened };
 }
@@ -86,7 +96,11 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
     case 'baseline-reset':
       return resetBaseline(document);
     case 'discarded':
-      return reload(document) ?? { ...document, ...document.saved };
+      return { ...(reload(document) ?? { ...document, ...document.saved }), beforeDiscard: document };
+    case 'discard-undone': {
+      const { beforeDiscard, highestVersion } = document;
+      return beforeDiscard !== null && canUndoDiscard(document) ? { ...beforeDiscard, highestVersion } : document;
+    }
     case 'disk-read':
       return noteDisk(document, event.outcome);
     case 'saved': {
@@ -99,6 +113,7 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
         text: document.text === typed ? saved.text : document.text,
         format: savedFormatOf(document.format),
         saved,
+        beforeDiscard: null,
         // A new file has nothing earlier to be compared with.
         baseline: document.onlyCopy === 'new' || document.baseline === '' ? saved.text : document.baseline,
         highestVersion: correctsVersion({ ...document, text: saved.text })
@@ -163,6 +178,9 @@ function hasEdits(document: LocalDocument): boolean {
   const { format, saved, text } = document;
   return !isSameFormat(format, saved.format) || (text !== saved.text && textToSave(document, null) !== saved.text);
 }
+
+export const canUndoDiscard = (document: LocalDocument): boolean =>
+  document.beforeDiscard !== null && !hasEdits(document);
 
 /** The unsaved marker. */
 export const isModified = (document: LocalDocument): boolean =>

@@ -1,4 +1,5 @@
 /** Open, Save and Close for the local documents. All input and output goes through `FileEdges`, so this runs without a page. */
+import { readerOf } from './validation-target.ts';
 import { detectProgram, findEngineErrors } from '../../../agent/core/conf/index.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { LocalFile, LocalFilesApi, ReadOutcome } from '../../../electron/host/api.ts';
@@ -59,17 +60,21 @@ interface FileActions {
   /** Saves over a file that has changed on disk, after the user has seen the notice. */
   overwrite(): Promise<boolean>;
   close(id?: string): Promise<boolean>;
+  /** The documents that were closed without saving, the last one first. */
+  listClosed(): readonly LocalDocument[];
+  reopen(id: string): void;
   /** Drops all edits before the window closes. */
   discardAll(): void;
   checkDisk(): Promise<void>;
 }
 
+const MAX_CLOSED = 5;
+
 /** The first error that a save would newly put on the disk. A file that was broken before is saved without a question. */
 function findNewError(text: string, { baseline, saved, target }: LocalDocument): string | null {
-  const program = target || detectProgram(baseline, text);
-  const dialect = program === 'proxmox' ? 'corosync3' : program;
-  const [error] = findEngineErrors(text, { dialect });
-  if (error === undefined || findEngineErrors(saved.text, { dialect }).length > 0) return null;
+  const reader = readerOf(target || detectProgram(baseline, text));
+  const [error] = findEngineErrors(text, reader);
+  if (error === undefined || findEngineErrors(saved.text, reader).length > 0) return null;
   return `Line ${error.line}: ${error.message}`;
 }
 
@@ -77,6 +82,8 @@ export function createFileActions({ access, ask, documents, newId, notify, show 
   // The user can switch tabs while an action waits, so each action keeps to the id that it began with.
   const activeId = (): string => documents.value.activeId ?? '';
   const find = (id: string): LocalDocument | undefined => documents.value.all.find((document) => document.id === id);
+
+  let closed: readonly LocalDocument[] = [];
 
   function send(event: DocumentEvent, id = activeId()): void {
     const before = find(id);
@@ -263,9 +270,18 @@ export function createFileActions({ access, ask, documents, newId, notify, show 
     close: (id = activeId()) =>
       enqueue('Could not close the file', async () => {
         if (!(await mayDiscard(id))) return false;
+        const document = find(id);
+        if (document !== undefined && needsConfirmation(document)) closed = [document, ...closed].slice(0, MAX_CLOSED);
         remove(id);
         return true;
       }),
+    listClosed: () => closed,
+    reopen: (id) => {
+      const all = [...documents.value.all, ...closed.filter((document) => document.id === id)];
+      closed = closed.filter((document) => document.id !== id);
+      documents.value = { all, activeId: id };
+      show();
+    },
     discardAll: () => {
       for (const { id } of documents.value.all) send({ kind: 'discarded' }, id);
       for (const { id } of documents.value.all.filter(isModified)) remove(id);

@@ -4,12 +4,20 @@ import { createDocument, type LocalDocument } from './document-state.ts';
 import type { FileFormat } from './file-format.ts';
 
 /** Release d93dd647 stored only the two texts. Up to 0.2.0 the name was the draft's path, and the saved text was the baseline. */
-type Details = Omit<LocalDocument, 'diskChange' | 'saved' | 'text'> & { readonly savedFormat: FileFormat };
+type Details = Omit<LocalDocument, 'beforeDiscard' | 'diskChange' | 'saved' | 'text'> & {
+  readonly savedFormat: FileFormat;
+};
 
 /** Several documents may have the same name. */
 export const draftPathOf = ({ id, name }: LocalDocument): string => `${id}/${name}`;
 
-export function draftOf({ diskChange: _change, saved, text, ...rest }: LocalDocument): DraftText {
+export function draftOf({
+  beforeDiscard: _before,
+  diskChange: _change,
+  saved,
+  text,
+  ...rest
+}: LocalDocument): DraftText {
   const details: Details = { ...rest, savedFormat: saved.format };
   return { text, baseText: saved.text, baseDigest: '', details: JSON.stringify(details) };
 }

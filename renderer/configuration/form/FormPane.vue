@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Plus, Redo2, Undo2 } from '@lucide/vue';
 import { computed, nextTick, ref, useTemplateRef } from 'vue';
+import { requiresEncryption } from '../../../agent/core/conf/builds.ts';
 import {
   addNode,
   protect,
@@ -54,7 +55,13 @@ const refusal = ref<string | null>(null);
 const search = ref('');
 
 const settings = computed(() => settingsOf(text.value, facts.dialect));
-const situation = computed(() => situationOf(text.value, facts.dialect));
+const situation = computed(() => situationOf(text.value, facts.dialect, facts.builds));
+const protection = computed(() => protectionOf(text.value, facts.builds));
+const protections = computed(() =>
+  PROTECTIONS.filter(
+    ({ value }) => value === 'encrypted' || value === protection.value || !facts.builds?.some(requiresEncryption),
+  ),
+);
 const placed = computed(() => placeProblems(text.value, settings.value, problems));
 const problemsOf = ({ id }: Setting): readonly Diagnostic[] => placed.value.ofSetting.get(id) ?? [];
 const common = computed(() => COMMON.flatMap((id) => settings.value.find((one) => one.id === id) ?? []));
@@ -173,8 +180,8 @@ defineExpose({ show, showProblem });
               <template v-if="setting.id === 'totem.secauth'" #default="{ id, describedBy }">
                 <SelectInput
                   :id="id"
-                  :model-value="protectionOf(text)"
-                  :options="PROTECTIONS"
+                  :model-value="protection"
+                  :options="protections"
                   :aria-describedby="describedBy"
                   data-testid="form-encryption"
                   @update:model-value="(wanted) => (text = protect(text, wanted))"

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, ref, watch } from 'vue';
-import { isFlag } from '../../../agent/core/conf/index.ts';
+import { isFlag, listChoices, type Builds } from '../../../agent/core/conf/index.ts';
 import SelectInput from '../../ui/SelectInput.vue';
 import Switch from '../../ui/Switch.vue';
 import TextInput from '../../ui/TextInput.vue';
@@ -9,12 +9,19 @@ import type { Setting } from './settings.ts';
 
 /** Changes the value of one setting: a switch, a list, or a text field that changes the file while one types. */
 defineOptions({ inheritAttrs: false });
-const { id, setting, standard, readonly } = defineProps<{
+const {
+  id,
+  setting,
+  standard,
+  readonly,
+  builds = [],
+} = defineProps<{
   id: string;
   setting: Pick<Setting, 'name' | 'value' | 'fact'>;
   /** The value while the file has none. */
   standard: string;
   readonly: boolean;
+  builds?: Builds;
 }>();
 const emit = defineEmits<{ set: [value: string | null] }>();
 
@@ -25,7 +32,7 @@ const flag = computed(
 const unit = computed(() => unitOf(setting));
 
 const options = computed(() => {
-  const known: readonly string[] = type.value.kind === 'choice' ? type.value.values : [];
+  const known = setting.fact === null ? [] : listChoices(setting.fact, builds);
   const { value } = setting;
   // An invalid value stays visible, so that it can be corrected.
   const strange = value !== null && !known.includes(value) ? [{ value, text: value }] : [];

@@ -56,6 +56,7 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
         :id="id"
         :setting="setting"
         :standard="origin.value"
+        :builds="situation.builds"
         :readonly="fixed && problems.length === 0"
         :aria-describedby="`${id}-effect`"
         :aria-invalid="invalid"

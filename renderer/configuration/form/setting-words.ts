@@ -1,4 +1,5 @@
 /** The settings of corosync.conf in plain words: their names, their effects, and why they have their values. Pure. */
+import { quorumInEffect } from '../../../agent/core/conf/quorum-options.ts';
 import {
   bundledTimers,
   derivedValues,
@@ -13,6 +14,7 @@ import {
   type ConfNode,
   type CorosyncConf,
   type DerivedValue,
+  type Builds,
   type Dialect,
 } from '../../../agent/core/conf/index.ts';
 import { capitalize } from '../../../agent/core/typography.ts';
@@ -139,25 +141,26 @@ const exactTime = (ms: number): string => (ms < 1000 ? `${ms} ms` : `${Number((m
 export interface Situation {
   readonly conf: CorosyncConf;
   readonly dialect: Dialect;
+  readonly builds: Builds;
   readonly links: readonly number[];
   /** In milliseconds. */
   readonly timers: { readonly token: number; readonly consensus: number };
   readonly derived: ReadonlyMap<string, DerivedValue>;
 }
 
-export function situationOf(text: string, dialect: Dialect): Situation {
+export function situationOf(text: string, dialect: Dialect, builds: Builds = []): Situation {
   const document = parse(text);
   const conf = model(document);
   const timers = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
-  return { conf, dialect, links: linksOf(document), timers, derived: derivedValues(document, dialect) };
+  return { conf, dialect, builds, links: linksOf(document), timers, derived: derivedValues(document, dialect, builds) };
 }
 
 /** The time until a node failure is detected, and until the new membership has formed. */
 const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
   `A failed node is detected after ${exactTime(token)}. A new membership forms within ${exactTime(token + consensus)}.`;
 
-function encryptionWords({ conf, dialect }: Situation): string {
-  const { cipher, hash } = encryptionOf(conf.totem, dialect);
+function encryptionWords({ builds, conf, dialect }: Situation): string {
+  const { cipher, hash } = encryptionOf(conf.totem, dialect, builds);
   if (cipher !== 'none') return `Packets are encrypted and signed (${cipher}, ${hash}).`;
   if (hash !== 'none') return `Packets are signed (${hash}), but not encrypted: others on the network can read them.`;
   return 'Packets are neither encrypted nor signed: others on the network can read and forge them.';
@@ -165,13 +168,15 @@ function encryptionWords({ conf, dialect }: Situation): string {
 
 const nameOfNode = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeId ?? '?'}`;
 
-function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
+function twoNodeWords({ conf, dialect }: Situation): string {
+  const { nodelist, quorum } = conf;
   if (nodelist.length !== 2) return `This option requires exactly two nodes. This cluster has ${nodelist.length}.`;
   if (quorum.device !== null)
     return quorum.twoNode
       ? 'Turn this option off: it cannot be combined with a QDevice.'
       : 'Not needed: the QDevice decides which node keeps quorum.';
-  if (quorum.autoTieBreaker) return 'Has no effect: the automatic tie-breaker decides which node keeps quorum.';
+  if (quorumInEffect(conf).autoTieBreaker)
+    return 'Has no effect: the automatic tie-breaker decides which node keeps quorum.';
   if (!quorum.twoNode)
     return 'Allows one of two nodes to keep quorum alone. This option is off, so if one node fails, the other loses quorum.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
@@ -211,7 +216,7 @@ export interface Origin {
 
 export function originOf(setting: Setting, situation: Situation): Origin {
   const { id, path, name, fact, line } = setting;
-  const standard = fact === null ? null : standardOf(fact, situation.dialect);
+  const standard = fact === null ? null : standardOf(fact, situation.dialect, 'knet', situation.builds);
   const derived = situation.derived.get(id) ?? null;
   const unit = unitOf(setting);
   const shown = (value: string): string => {

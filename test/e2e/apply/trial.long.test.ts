@@ -105,6 +105,10 @@ describe('on the demo', () => {
     await show('configuration');
     await page.getByTestId('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer });
     await page.getByTestId('apply').click();
+    await page.getByTestId('quorum-loss').getByText('the cluster would lose quorum').waitFor();
+    assert.ok(await page.getByTestId('apply-go').isDisabled());
+    await inAllLooks(view, 'trial-refused');
+    await page.getByTestId('allow-quorum-loss').check();
     await page.evaluate(NOTE_ALL);
     await page.getByTestId('apply-go').click();
     await broke(page).waitFor();
@@ -314,7 +318,7 @@ describe('on real nodes whose firewall drops the new port', { skip: whyNoCorosyn
       run('pve1', "sed 's/linknumber: 0/&\\n    mcastport: 6000/' /etc/pve/corosync.conf > /root/new.conf");
       run(
         'pve1',
-        'setsid pvecm conf apply /root/new.conf --yes --confirm-within 30 >/root/apply.log 2>&1 </dev/null &',
+        'setsid pvecm conf apply /root/new.conf --yes --allow-quorum-loss --confirm-within 30 >/root/apply.log 2>&1 </dev/null &',
       );
       await broke(page).waitFor();
       await view.screenshot(`trial-real-${engine.replace(' ', '-')}`);

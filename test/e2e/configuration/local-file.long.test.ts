@@ -157,6 +157,28 @@ test('a file in the layout of Proxmox VE is validated for it', async () => {
   await inAllLooks(view, 'local-file-proxmox-rename');
 });
 
+test('a file that Corosync 3.2 rejects gets a warning, an error when validated for it, and a quick fix', async () => {
+  const text = conf(1).replace('transport: knet', 'transport: udpu').replace('secauth: on', 'secauth: off');
+  await page.evaluate(`{
+    document.activeElement.blur();
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', ${JSON.stringify(text)});
+    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+  await at('problems').getByText('A node would not start after the upgrade').first().waitFor();
+  await at('file-dialect').selectOption('corosync3.2');
+  await at('problems').getByText('A node would not start after the upgrade').waitFor({ state: 'detached' });
+  await at('problems').getByText('Corosync 3.2 rejects').first().waitFor();
+  await inAllLooks(view, 'local-file-corosync-3-2');
+  await page.getByRole('button', { name: 'Switch to encrypted knet' }).first().click();
+  await at('problems').getByText('Corosync 3.2 rejects').waitFor({ state: 'detached' });
+  await at('form-tab').click();
+  assert.deepEqual(await at('form-encryption').locator('option').allTextContents(), ['Encrypted and signed']);
+  await at('edit-tab').click();
+  await at('close-file').click();
+  await at('file-answer-discard').click();
+});
+
 test('without that API, Open uploads and Save downloads, and Close still asks', async () => {
   const chooser = page.waitForEvent('filechooser');
   await page.evaluate('window.showOpenFilePicker = window.showSaveFilePicker = undefined');

@@ -173,6 +173,8 @@ async function seeRollback(): Promise<void> {
   await page.getByTestId('plan-nodes').waitFor();
   await showInBothThemes('3-plan');
   assert.ok(await page.getByTestId('disarm-ha').isChecked(), 'HA would reset all nodes');
+  assert.ok(await page.getByTestId('apply-go').isDisabled(), 'the network test has found the ports blocked');
+  await page.getByTestId('allow-quorum-loss').check();
   await page.getByTestId('apply-go').click();
   await demo.waitFor('the loss of quorum', () => !demo.cluster('pve-demo').quorum.quorate);
   await showInBothThemes('3-broken');

@@ -109,8 +109,9 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
 
   await film.click(shown('apply'));
   await shown('plan-nodes').waitFor();
-  await film.caption('Apply it safely: HA is disarmed, and every node gets a rollback timer');
+  await film.caption('The network test finds that, and refuses. Apply it anyway, to test the rollback');
   await film.hold(3000);
+  await film.click(shown('allow-quorum-loss'));
   await film.click(shown('apply-go'));
   const cluster = () => demo.cluster('pve-demo');
   await demo.waitFor('the loss of quorum', () => !cluster().quorum.quorate);

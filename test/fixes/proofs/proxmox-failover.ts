@@ -80,3 +80,16 @@ export const FAILING_MIGRATION: PveProof = {
   },
   restore: async (rig) => void (await rig.run('hp2', `${removeLines(confOf(102), '/^net0:/')}; ip link delete vmbr7`)),
 };
+
+/** The backup is killed, as by a crash, and cannot remove its lock. */
+export const KILLED_BACKUP: PveProof = {
+  faults: ['stale-lock'],
+  async provoke(rig) {
+    await rig.run(
+      'hp2',
+      String.raw`printf '#!/bin/sh\n[ "$1" != backup-start ] || kill -KILL $PPID\n' > /root/hook && chmod 755 /root/hook
+vzdump 102 --script /root/hook > /dev/null 2>&1; grep -x 'lock: backup' ${confOf(102)}`,
+    );
+  },
+  verify: async (rig) => assert.doesNotMatch(await rig.run('hp2', `cat ${confOf(102)}`), /^lock:/m),
+};

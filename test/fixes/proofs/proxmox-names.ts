@@ -125,3 +125,14 @@ export const ROOT_REFUSED: PveProof = {
   verify: (rig) => rig.assertMigratesTo('hp2'),
   restore: async (rig) => void (await rig.run('hp2', `rm ${ROOT_BAN} && systemctl reload ssh`)),
 };
+
+/** A removal or a rename by hand leaves such a directory. */
+export const ORPHANED_GUEST: PveProof = {
+  faults: ['guests-orphaned'],
+  async provoke(rig) {
+    const folder = '/etc/pve/nodes/old/qemu-server';
+    await rig.run('hp1', `mkdir -p ${folder} && echo 'memory: 64' > ${folder}/190.conf`);
+  },
+  verify: async (rig) => void (await rig.run('hp1', `grep -q '"190": { "node": "hp' /etc/pve/.vmlist`)),
+  restore: async (rig) => void (await rig.run('hp1', 'rm -r /etc/pve/nodes/*/qemu-server/190.conf /etc/pve/nodes/old')),
+};

@@ -26,5 +26,16 @@ export const UNPROVOKED: readonly Unprovoked[] = [
     reason: 'The test hosts have no pve-manager package that could be upgraded.',
     source: 'Proxmox VE 9 administration guide, the requirements of online migration',
   },
+  ...(['corosync-upgraded', 'corosync-installed', 'corosync-pending', 'corosync-not-ready'] as const).map((fault) => ({
+    fault,
+    reason:
+      'Debian has no Corosync 3.2. test/hosts/rolling/corosync-upgrade runs with a program that was built by hand.',
+    source: 'Corosync 3.2.0, totem_get_crypto and totem_config_read in exec/totemconfig.c',
+  })),
+  {
+    fault: 'newer-version',
+    reason: 'No newer releases exist than the tested ones, and the note asks for no change of the cluster.',
+    source: 'the versions of Debian testing and of Proxmox VE 9.3',
+  },
   ...(['bond-mode', 'bond-lacp-slow', 'bond-members', 'bond-only-link'] as const).map(onBond),
 ];

@@ -1,9 +1,9 @@
-/** A node of a pcs cluster is renamed. That needs a newer pcs than Debian's, which RINGMASTER_TEST_PCS names (test/README.md). */
+/** A node of a pcs cluster is renamed. That needs pcs 0.12.3, so the hosts run Debian testing. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { must } from '../../../electron/lab/run.ts';
 import { until } from '../../node/lab-nodes.ts';
 import { isPaused, pauseJobAt, resumeJob, waitForJob } from '../job-pauses.ts';
+import { whyNoTesting } from '../lab/base-root.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 import { PACEMAKER_FACTS, PACEMAKER_READY, PcsCluster } from '../pcs-cluster.ts';
@@ -11,8 +11,7 @@ import { confirmAll, PcsApp, waitForOutput } from '../pcs-membership.ts';
 import { checkFootprint } from '../security/footprint.ts';
 import { chooseCases, nameOf, type Interruption } from './proxmox/interruptions.ts';
 
-const NEWER_PCS = process.env['RINGMASTER_TEST_PCS'];
-const skip = whyNoHosts() || (!NEWER_PCS && 'it needs pcs 0.12.3 or later: set RINGMASTER_TEST_PCS (test/README.md)');
+const skip = whyNoHosts() || whyNoTesting();
 
 const CASES: readonly Interruption[] = [
   { fault: 'both', step: 'Stop the cluster', outcome: 'undone' },
@@ -67,7 +66,7 @@ describe('a rename with pcs', { skip }, () => {
   }
 
   before(async () => {
-    cluster = await PcsCluster.up();
+    cluster = await PcsCluster.up({ debian: 'testing' });
     [hp1, , hp3] = cluster.nodes;
     await cluster.qnetd.cutPower();
     ours = await PcsApp.open(cluster.lab);
@@ -78,11 +77,7 @@ describe('a rename with pcs', { skip }, () => {
   });
 
   test('renames the node, its constraint and its fence device', async () => {
-    assert.match((await plan('web3')).failures, /^hp3 has pcs [\d.]+, but the commands .* require pcs 0\.12\.3/);
     await hp1.run(NAME_NODE);
-    await must('cp', ['-a', `${NEWER_PCS}/.`, hp3.path('/')]);
-    // Python would otherwise write these files during the rename, and the footprint would list them.
-    await hp3.run('python3 -m compileall -q /opt/pcs/pcs');
     const [, rewrite = ''] = /could not be fenced\. Run this first: (.*)/.exec((await plan('web3')).failures) ?? [];
     assert.equal(rewrite, 'pcs stonith update power pcmk_host_list=hp1,hp2,hp3');
     await hp1.run(rewrite);

@@ -73,16 +73,12 @@ describe('the repair of Proxmox VE 8 with HA armed', { skip: whyNoHosts() }, () 
     await checkUnharmed('10.10.10.3');
   });
 
-  test('a repair names a guest with onboot that stays stopped, and the command that starts it', async () => {
-    const hp3 = pve.nodes[2];
-    await hp3.runOnConsole(
+  test('a repair leaves a guest with onboot alone that was off before it', async () => {
+    await pve.nodes[2].runOnConsole(
       String.raw`printf 'memory: 512\nonboot: 1\n' > /etc/pve/qemu-server/102.conf && systemctl stop corosync`,
     );
     const { isIncomplete, result } = await repair.run(await repair.plan(['service-stopped']));
-    assert.equal(isIncomplete, true, result);
-    const [, command = ''] =
-      /not complete\. vm:102 should be running.* run "(.*)" on hp3\./.exec(result) ?? assert.fail(result);
-    await hp3.runOnConsole(command);
-    assert.deepEqual(await pve.nodesRunning(102), ['hp3']);
+    assert.equal(isIncomplete, undefined, result);
+    assert.deepEqual(await pve.nodesRunning(102), []);
   });
 });

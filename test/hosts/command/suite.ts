@@ -1,16 +1,21 @@
 /** Runs every subcommand of `ringmaster` against one real cluster, and checks it with the nodes' own files. The tests build on each other. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { addInterface, addLink, setValue } from '../../../agent/core/conf/index.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { LOCAL_CONF } from '../../apply-matrix/node-state.ts';
 import { blockPorts } from '../../apply-matrix/prepare.ts';
+import { setPort } from '../../apply-matrix/scenario.ts';
 import type { User } from '../../run-ringmaster.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { mapNodes, toTargetNode } from '../matrix-hosts.ts';
 import { CLUSTERS, createUser, type CommandCluster } from './clusters.ts';
+
+/** The node stays on for 30 s after its SSH server has stopped and its sessions have ended. */
+const SLOW_POWER_OFF = `systemd-run --quiet --remain-after-exit -p Before=ssh.service -p After=network.target \\
+  -p ExecStop="sh -c 'kill \\$\\$(pidof sshd sshd-session); sleep 30'" true`;
 
 type Started = ReturnType<User['start']>;
 type Ended = Awaited<Started['ended']>;
@@ -93,6 +98,18 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
       assert.deepEqual(await onNodes(`cat ${LOCAL_CONF}`), [conf, conf, conf]);
     });
 
+    test('check is not OK for a name that a damaged hosts.json may have had', async () => {
+      user.write('.ssh/config', `${readFileSync(join(user.home, '.ssh/config'))}Host lost\nHostName ${first}\n`);
+      const settings = user.write('.config/ringmaster/hosts.json', '{"version": 2, "hos');
+      try {
+        const { stdout } = await expectExit(3, run('check', 'lost'));
+        assert.match(stdout, /^UNKNOWN - .*lost may be the name of a saved host or cluster\..*hosts\.json was damaged/);
+        assert.match((await expectExit(0, run('check', first))).stderr, /hosts\.json was damaged/);
+      } finally {
+        for (const file of globSync(`${settings}*`)) rmSync(file);
+      }
+    });
+
     test('apply keeps a harmless change although nobody reads its output, and a second one changes nothing', async () => {
       const args = ['apply', writeToken(4000), '--yes', '--target', first];
       const running = start(...args);
@@ -121,6 +138,19 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
         await assertToken(4000);
       });
 
+    test('plan and apply refuse a port that the network test finds blocked', async () => {
+      const nodes = mapNodes(cluster.nodes, (host) => toTargetNode(cluster.lab, host));
+      await blockPorts(nodes, 'closed', '5415');
+      const files = await onNodes(`cat ${LOCAL_CONF}`);
+      const file = user.write('port.conf', setPort(setValue(conf, 'totem', 'token', '4000')));
+      for (const words of [['plan'], ['apply', '--yes', '--disarm-ha']]) {
+        const { stderr, stdout } = await expectExit(2, run(...words, file, '--target', first));
+        assert.match(stdout, /UDP port 5415/);
+        assert.match(stderr, /would lose quorum.*--allow-quorum-loss/);
+      }
+      assert.deepEqual(await onNodes(`cat ${LOCAL_CONF}`), files);
+    });
+
     test('apply rolls back a link that does not work', async () => {
       const nodes = mapNodes(cluster.nodes, (host) => toTargetNode(cluster.lab, host));
       await blockPorts(nodes, 'dead', '5406');
@@ -136,8 +166,9 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
     test('shutdown powers all nodes off, and start waits until the cluster is back', async () => {
       const listOn = (): string[] => cluster.nodes.flatMap(({ isOn, name }) => (isOn ? name : []));
       assert.match((await expectExit(2, run('shutdown', first))).stderr, /Add --yes/);
+      await cluster.nodes[1].run(SLOW_POWER_OFF);
       await expectExit(0, run('shutdown', first, '--yes', '--kill-after', '60'));
-      assert.ok(await until(() => listOn().length === 0, 60_000, 200), listOn().join());
+      assert.deepEqual(listOn(), []);
       const starting = start('start', /cluster_name: (\S+)/.exec(conf)?.[1] ?? '');
       const isWaiting = (): boolean => starting.output.stderr !== '' || starting.child.exitCode !== null;
       assert.ok(await until(isWaiting, 150_000, 200), starting.output.stderr);

@@ -9,7 +9,7 @@ import { addQDevice, CASES_WITH_DEVICE, describeDrills } from './drill-suite.ts'
 /** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
 const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}\nrm /var/lib/pcsd/known-hosts`;
 
-describeDrills('pcs', CASES_WITH_DEVICE, async () => {
+describeDrills('pcs', ['refusals', ...CASES_WITH_DEVICE], async () => {
   const cluster = await PcsCluster.up();
   const { lab, nodes, power, qnetd } = cluster;
   try {

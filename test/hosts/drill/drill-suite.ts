@@ -173,6 +173,29 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           await expireWithoutApp(hasLinkDown);
         },
       ],
+      refusals: [
+        'a drill that could fence the others, or could not be measured, is refused',
+        async () => {
+          const [host = assert.fail(), other = assert.fail()] = rig.nodes;
+          const refusalOf = async (fault: Fault): Promise<string> =>
+            (await app.api.planDrill(view().id, { fault, guests: null, watch: null })).refusals.join(' ');
+          const isolate = { kind: 'isolate', node: host.name } as const;
+          await host.run('crm_attribute --name no-quorum-policy --update ignore');
+          const ignoring = await refusalOf(isolate).finally(() =>
+            host.run('crm_attribute --name no-quorum-policy --delete'),
+          );
+          assert.match(ignoring, /no-quorum-policy is ignore/);
+          const folder = '/run/systemd/journald.conf.d';
+          await other.run(
+            `mkdir -p ${folder}; printf '[Journal]\\nMaxLevelStore=err\\n' > ${folder}/zz.conf; systemctl restart systemd-journald`,
+          );
+          const blind = await refusalOf(isolate).finally(() =>
+            other.run(`rm ${folder}/zz.conf; systemctl restart systemd-journald`),
+          );
+          assert.match(blind, new RegExp(`could not be measured.*syslog of ${other.name}\\.`));
+          assert.doesNotMatch(await refusalOf(isolate), /could not be measured|could fence/);
+        },
+      ],
       qdevice: [
         'the block of the QDevice ends in the kernel',
         async () => {

@@ -4,10 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { listCheckRows } from '../../../agent/core/health/presenter/check-rows.ts';
+import { formatProblems } from '../../../agent/core/health/presenter/plain-text.ts';
+import { listAcknowledgements } from '../../../agent/core/health/past-events.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import type { PcsRig } from '../../fixes/pcs-rig.ts';
-import { fenceLastNode, NODE_FENCED } from '../../fixes/proofs/fenced-nodes.ts';
+import { create, location, run, runOnAll, runsOn, waitUntil, type PcsRig } from '../../fixes/pcs-rig.ts';
+import { fenceLastNode, FENCING_INEFFECTIVE, NODE_FENCED } from '../../fixes/proofs/fenced-nodes.ts';
 import { testProofs } from '../../fixes/prove.ts';
 import { appOn, appWith } from '../app-on-host.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
@@ -24,6 +27,17 @@ describe('a fenced node of a pcs cluster', { skip: whyNoHosts() }, () => {
     const isShown = (): boolean =>
       find()?.facts.nodes.every(({ hasReported }) => hasReported) === true && view().health.label === label;
     assert.ok(await until(isShown, 120_000, 500), JSON.stringify([find()?.health.headline, find()?.health.checks]));
+  }
+
+  async function waitForAlarm(pattern: RegExp): Promise<void> {
+    const isShown = await until(() => pattern.test(find()?.health.headline ?? ''), 120_000, 500);
+    assert.ok(isShown, [view().health.headline, ...formatProblems(view()).flat()].join('\n'));
+  }
+
+  async function acknowledgeAll(): Promise<void> {
+    await waitForStatus('hp3 was fenced');
+    await rig.app.api.acknowledge(view().id, view().findings.flatMap(listAcknowledgements));
+    await waitForStatus('Healthy');
   }
 
   before(async () => {
@@ -63,6 +77,49 @@ describe('a fenced node of a pcs cluster', { skip: whyNoHosts() }, () => {
     await waitForStatus('hp3 was fenced');
     assert.match(view().health.headline, /hp3 was fenced at /, 'the first fencing is still acknowledged');
   });
+
+  test('a fenced node that boots without the cluster has the whole story, and its advice works', async () => {
+    await acknowledgeAll();
+    const reboot = listCheckRows(view(), [], null).find(({ id }) => id === 'reboot');
+    assert.match(`${reboot?.status}: ${reboot?.summary}`, /^Off: The cluster services are disabled at boot/);
+    await run(rig, 'pcs stonith fence hp3');
+    await rig.cluster.power.waitForBoots();
+    await waitForAlarm(/not running on hp3: the node was fenced at .* UTC, and has booted with the service disabled/);
+    const [story = ''] = formatProblems(view()).map((lines) => lines.join('\n'));
+    assert.match(story, /hp[12] carried out the fencing, which was requested with a command\. hp3 booted at /);
+    assert.doesNotMatch(story, /journalctl/);
+    await rig.cluster.nodes[2].run(/Action: Run "(.*?)"/.exec(story)?.[1] ?? assert.fail(story));
+    await acknowledgeAll();
+  });
+
+  test('a unit that also runs on a node whose cluster is stopped runs twice, and Repair stops it first', async () => {
+    const [hp1, , hp3] = rig.cluster.nodes;
+    const unit = String.raw`[Service]\nExecStart=/bin/sleep infinity\n`;
+    await runOnAll(rig, `printf '${unit}' > /etc/systemd/system/till.service; systemctl daemon-reload`);
+    await create(rig, '<primitive id="till" class="systemd" type="till"/>', location('till', 'hp1', 100));
+    await waitUntil(rig, runsOn('till', 'hp1'));
+    const readPid = (): Promise<string> => hp1.run('systemctl show -p MainPID till');
+    const pid = await readPid();
+    await hp3.run('pcs cluster stop');
+    await waitForAlarm(/^Corosync is not running on hp3\. /);
+    await hp3.run('systemctl start till');
+    await waitForAlarm(/till\.service is running on hp3, although Pacemaker runs till on hp1/);
+
+    for (const command of [/systemctl stop till/, /corosync/]) {
+      const plan = await rig.app.api.planRepair(view().id, {});
+      assert.match(plan.steps.map((step) => step.command).join('\n'), command);
+      const confirmed = plan.confirmations.map(({ id }) => id);
+      const { operation } = await rig.app.api.repair(view().id, {}, { planId: plan.id, confirmed });
+      const read = () => rig.app.snapshot().operations.find(({ id }) => id === operation);
+      await until(() => read()?.state !== 'running', 240_000, 500);
+      assert.deepEqual([read()?.state, read()?.isIncomplete], ['done', undefined], JSON.stringify(read()));
+    }
+    await waitForStatus('Healthy');
+    await hp3.run('! systemctl is-active till');
+    assert.equal(await readPid(), pid, 'the first copy was restarted');
+  });
+
+  testProofs(() => rig, [FENCING_INEFFECTIVE]);
 
   test('the health check tests pcsd again', async () => {
     const [, hp2] = rig.cluster.nodes;

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BY_TURNS, COMMIT, DEBIAN } from '../../../build/test-run/environment.ts';
+import { BY_TURNS, COMMIT, DEBIAN, LEFT_OUT } from '../../../build/test-run/environment.ts';
 import { lotOf } from '../../../build/test-run/turns.ts';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { must } from '../../../electron/lab/run.ts';
@@ -14,17 +14,25 @@ import { endsWithUs, IN_OWN_NAMESPACES } from './ends-with-us.ts';
 
 const CACHE = '/var/cache/ringmaster/hosts';
 
-const CODENAMES = { 12: 'bookworm', 13: 'trixie' } as const;
+const CODENAMES = { 12: 'bookworm', 13: 'trixie', testing: 'testing' } as const;
 export type Debian = keyof typeof CODENAMES;
 
-/** All tests of a run get the same release, so that a fresh machine builds only one. In a landing the commit chooses it. */
+/**
+ * All tests of a run get the same release, so that a fresh machine builds only one. In a landing the commit chooses it. It never
+ * chooses testing, which changes from day to day.
+ */
 export function debianOfRun(): Debian {
   const forced = process.env[DEBIAN] ?? '';
   if (forced === '12') return 12;
   if (forced === '13') return 13;
-  if (forced !== '') throw new Error(`${DEBIAN} is "${forced}", and must be 12 or 13.`);
+  if (forced === 'testing') return forced;
+  if (forced !== '') throw new Error(`${DEBIAN} is "${forced}", and must be 12, 13 or testing.`);
   return process.env[BY_TURNS] !== undefined && lotOf(process.env[COMMIT] ?? '', 'Debian') % 2 === 0 ? 12 : 13;
 }
+
+/** False, or the reason to skip a file that needs Debian testing. An upload to testing must not be able to fail a landing. */
+export const whyNoTesting = (): string | false =>
+  process.env[BY_TURNS] !== undefined && debianOfRun() !== 'testing' && `${LEFT_OUT}it runs on Debian testing`;
 
 /** The packages of a server on which the Debian installer was told to install an SSH server only. */
 const PACKAGES = [
@@ -92,6 +100,9 @@ async function make(codename: string, root: string): Promise<void> {
     mirror.close();
   }
   await writeFile(join(root, 'etc/apt/sources.list'), `deb http://mirror:${MIRROR_PORT}/ ${codename} main\n`);
+  // The index of testing expires after a week, and a mirror may serve an older snapshot. Its signature is still checked.
+  if (codename === CODENAMES.testing)
+    await writeFile(join(root, 'etc/apt/apt.conf.d/90snapshot'), 'Acquire::Check-Valid-Until "false";\n');
   await must('chroot', [root, 'apt-get', 'clean']);
   await must('chroot', [root, 'systemctl', 'enable', 'systemd-networkd.service']);
   // Each host gets its own SSH keys and machine id. There is no console to log in at.

@@ -55,7 +55,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     assert.equal(`${dummy?.id} ${dummy?.name} ${dummy?.state}`, 'dummy ocf:pacemaker:Dummy running');
     const [from, to] = dummy?.nodes[0] === 'hp1' ? [hp1, hp2] : [hp2, hp1];
     const { pacemaker } = await app.api.askBeforeStop(id, from.number);
-    assert.deepEqual(pacemaker, [{ name: 'dummy', fate: 'moves', to: [to.name] }]);
+    assert.deepEqual(pacemaker, [{ name: 'dummy', fate: 'moves', to: [to.name], isUntested: true }]);
     await app.api.pauseHa(id, true);
     assert.ok((await app.api.haState(id)).isPaused);
     await assert.rejects(setStandby(from, true), /HA is in maintenance mode/);
@@ -126,7 +126,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
       await host.run('ln -s /bin/false /usr/local/sbin/cibadmin && ln -s /bin/false /usr/local/bin/cibadmin');
       assert.deepEqual((await app.api.haState(id)).resources[0]?.nodes, ['hp1']);
       const { pacemaker } = await app.api.askBeforeStop(id, hp1.number);
-      assert.deepEqual(pacemaker, [{ name: 'dummy', fate: 'moves', to: ['hp2'] }]);
+      assert.deepEqual(pacemaker, [{ name: 'dummy', fate: 'moves', to: ['hp2'], isUntested: true }]);
       await host.run('rm /usr/local/sbin/cibadmin /usr/local/bin/cibadmin');
     }
   });

@@ -29,7 +29,7 @@ const networkOf = ({ address }: Host): string => address.replace(/\d+$/, '');
 const save = (host: Host): string => `set -e
 mkdir ${SHARED}
 cd /etc/pve
-find . -mindepth 1 \\( -name '.*' -o -name lock -o -name ha -o -name 'lrm_status*' -o -name corosync.conf \\) -prune -o \\
+find . -mindepth 1 \\( -name '.*' -o -name lock -o -name ha -o -name 'lrm_status*' -o -name corosync.conf -o -name cluster-id \\) -prune -o \\
   -type d -exec mkdir ${SHARED}/{} \\; -o -type f -exec cp {} ${SHARED}/{} \\;
 sed -i '/^ssh-ed25519 /d' ${SHARED}/priv/authorized_keys
 grep -rlF ${networkOf(host)} ${SHARED} ${LOCAL_CONF} | xargs sed -i 's/\\b${networkOf(host).replaceAll('.', '\\.')}/${NETWORK_MARK}/g'

@@ -65,17 +65,18 @@ export function choosePrograms(release: Release, hasShortHaRounds = false): Prog
   const replaced = readLines('versions').map((line) => line.split(' ') as [string, string]);
   // The daemons of Proxmox VE 9 do not start with the HA modules of 8.
   const hasRealManager = release === 9 && existsSync(join(directory, 'manager'));
+  const installed = { ...versions, ...Object.fromEntries(replaced), ...(release === 8 && versions) };
   const guests = hasRealManager ? 'the daemons and QEMU' : 'stand-ins for the daemons and qm';
   return {
     isReal: true,
     hasRealManager,
-    description: `the real programs in ${directory}, with pve-ha-manager ${versions['pve-ha-manager']}, ${guests}`,
+    description: `the real programs in ${directory}, with pve-ha-manager ${installed['pve-ha-manager']}, ${guests}`,
     release,
     haRoundSeconds: HA_ROUND_SECONDS,
     debian: 13,
     packages: [...PACKAGES, ...readLines('packages')],
     overlays: [...(hasRealManager ? ['manager'] : []), `release-${release}`, 'root'].map(find),
     pvecmDirectory: find('root'),
-    versions: { ...versions, ...Object.fromEntries(replaced) },
+    versions: installed,
   };
 }

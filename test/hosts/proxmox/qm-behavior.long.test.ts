@@ -53,4 +53,10 @@ printf '\ndir: tank\n\tpath /srv/tank\n\tcontent images\n\ndir: off\n\tpath /srv
     assert.equal(await kills('qm stop 100'), true);
     assert.equal(await kills('kill -KILL "$(cat /run/qemu-server/100.pid)"'), true);
   });
+
+  test('shuts a locked VM down only with --skiplock, and does not start it', async () => {
+    assert.equal(await kills('qm set 100 --lock backup && ! qm shutdown 100 && qm shutdown 100 --skiplock 1'), false);
+    const { stderr, stdout } = await pve.spare.attemptOnConsole('qm start 100');
+    assert.match(stdout + stderr, /VM is locked \(backup\)/);
+  });
 });

@@ -4,6 +4,7 @@ import { describeProxmoxFixes } from './proxmox-suite.ts';
 
 describeProxmoxFixes('the fixes for the failover of Proxmox VE', [
   [failover.NOT_MOUNTED, failover.LOCAL_IMAGE],
+  failover.KILLED_BACKUP,
   failover.SUSPENDED_PVESTATD,
   failover.FAILING_MIGRATION,
 ]);

@@ -19,6 +19,7 @@ const PROOFS = [
   [names.NO_SSHD, names.ROOT_REFUSED, ha.MISSING_CONFIGURATION],
   [names.OLD_ADDRESS, ha.MASKED_WATCHDOG_MUX],
   ha.STRICT_RULE,
+  names.ORPHANED_GUEST,
   pmxcfs.HANGS,
   pmxcfs.STALE,
   pmxcfs.DAMAGED_DATABASE,

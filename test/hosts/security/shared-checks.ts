@@ -117,12 +117,16 @@ export async function checkTokenCommands(context: TestContext, setting: Setting,
 }
 
 /** Runs the copied text as it is. The variable SSH gives it the lab's host keys. */
-async function runCopied({ lab }: Setting, script: string, answer: string): Promise<{ code: unknown; output: string }> {
+export async function runCopied(
+  knownHostsFile: string,
+  script: string,
+  answer: string,
+): Promise<{ code: unknown; output: string }> {
   const directory = mkdtempSync(join(tmpdir(), 'ringmaster-copied-'));
   try {
     writeFileSync(
       join(directory, 'ssh'),
-      `#!/bin/sh\nexec ssh -F none -o KexAlgorithms=curve25519-sha256 -o UserKnownHostsFile=${lab.knownHostsFile} "$@"\n`,
+      `#!/bin/sh\nexec ssh -F none -o KexAlgorithms=curve25519-sha256 -o UserKnownHostsFile=${knownHostsFile} "$@"\n`,
       { mode: 0o755 },
     );
     writeFileSync(join(directory, 'apply.sh'), script);
@@ -147,7 +151,7 @@ export async function checkCopiedApply(
   const { app, clusterId, nodes } = setting;
   const { script } = await app.api.planApplyCommands(clusterId, await planEdit(setting, `${key}: ${value}`));
   await checkFootprint(nodes, 'Apply', async () => {
-    const { code, output } = await runCopied(setting, script, answer);
+    const { code, output } = await runCopied(setting.lab.knownHostsFile, script, answer);
     assert.match(output, /Type yes to keep it/);
     assert.equal(code, answer === 'yes' ? 0 : 1, output);
   });

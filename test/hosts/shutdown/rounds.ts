@@ -4,19 +4,12 @@
  * `SHUTDOWN_ROUNDS=PATTERN` selects rounds by their names. `SHUTDOWN_KILLS=1` also kills the app after each step of a node.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import type { ClusterView, ShutdownAnswer, ShutdownView } from '../../../electron/host/api.ts';
-import type { HostApp } from '../../../electron/host/app.ts';
-import { appWith } from '../app-on-host.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 import { findDoubleStarts, type Run } from '../run-log.ts';
-
-const WAIT_MINUTES = 5;
+import { log, PRINT_JOB, Session } from './session.ts';
 
 export interface Rig {
   readonly lab: HostLab;
@@ -33,11 +26,15 @@ export interface Rig {
     begin(): Promise<unknown>;
     end(): Promise<unknown>;
   };
+  /** Its guests 100 to 102 run on the three nodes in this order, and it has `qm` and `vzdump`. */
+  readonly hasGuests?: true;
   listResets(): readonly string[];
   /** Makes the fence device leave this host off. */
   unplug?(host: Host): void;
   /** Asserts with the cluster's own tools that HA is armed and manages its workloads. */
   checkHa(): Promise<void>;
+  /** Asserts what must hold while all nodes are off. */
+  checkPowerOff?(): void;
   close(): Promise<void>;
 }
 
@@ -56,101 +53,18 @@ esac
 END
 chmod 755 /usr/bin/ceph`;
 
+/** The hook script keeps the backup running until the job has sent its signal, which our agent acts on only between two steps. */
+const BEGIN_BACKUP = `set -e
+cat > /root/hook <<'END'
+#!/bin/sh
+[ "$1" != backup-start ] || until ls -d /var/lib/ringmaster-backups/*/interrupted.* > /dev/null 2>&1; do sleep 1; done
+END
+chmod 755 /root/hook
+systemd-run --quiet --collect vzdump 101 --script /root/hook
+timeout 90 sh -c 'until grep -q "^lock: backup" /etc/pve/local/qemu-server/101.conf; do sleep 1; done'`;
+
 const LIST_LEFTOVERS = `ls -d /etc/systemd/system/ringmaster-job.service /etc/systemd/system/*.d/ringmaster-shutdown.conf /etc/pve/ringmaster-shutdown* 2>/dev/null
 ! command -v cibadmin >/dev/null || cibadmin --query | grep -E 'ringmaster-shutdown|(stop-all-resources|maintenance-mode)" value="true"'; exit 0`;
-
-const PRINT_JOB = 'cd "$(ls -d /var/lib/ringmaster-backups/*-shutdown-* | tail -n 1)" && tail -n 25 state log';
-
-const log = (line: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
-
-class Session {
-  readonly #rig: Rig;
-  readonly #settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
-  #app: HostApp | null = null;
-  #activity = '';
-
-  constructor(rig: Rig) {
-    this.#rig = rig;
-  }
-
-  get app(): HostApp {
-    return (this.#app ??= appWith(this.#rig.lab, this.#settings, this.#rig.bundleDirectory));
-  }
-
-  get cluster(): ClusterView | undefined {
-    return this.app.snapshot().clusters[0];
-  }
-
-  get view(): ShutdownView | undefined {
-    return this.app.snapshot().shutdowns?.[0];
-  }
-
-  kill(): void {
-    this.#app?.close();
-    this.#app = null;
-  }
-
-  close(): void {
-    this.kill();
-    rmSync(this.#settings, { recursive: true, force: true, maxRetries: 3 });
-  }
-
-  async waitFor(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    for (let minutes = 0; minutes < WAIT_MINUTES; minutes++) {
-      if (await until(holds, 60_000, 500)) return log(what);
-      const jobs = await Promise.all(this.#rig.nodes.map((host) => host.attemptOnConsole(PRINT_JOB)));
-      const logs = jobs.map(({ stdout, stderr }, index) => `--- hp${index + 1}\n${stdout}${stderr}`);
-      log(`waiting for ${what}: ${JSON.stringify(this.#app?.snapshot().shutdowns)}\n${logs.join('\n')}`);
-    }
-    assert.fail(`waited for ${what}`);
-  }
-
-  async waitForView(what: string, holds: (view: ShutdownView) => boolean): Promise<ShutdownView> {
-    await this.waitFor(what, () => {
-      const { view } = this;
-      if (view === undefined) return false;
-      const activity = view.nodes.map((node) => node.activity ?? '-').join(' | ');
-      const isNew = activity !== this.#activity && view.nodes.some((node) => node.activity !== null);
-      if (isNew) log(`  ${view.phase}: ${(this.#activity = activity)}`);
-      if (holds(view)) return true;
-      if (isNew && process.env['SHUTDOWN_KILLS'] !== undefined) this.kill();
-      return false;
-    });
-    return this.view ?? assert.fail();
-  }
-
-  async answer(answer: ShutdownAnswer): Promise<void> {
-    const offers = ({ answers }: ShutdownView): boolean => answers.some(({ kind }) => kind === answer);
-    await this.app.api.answerShutdown((await this.waitForView(`the answer ${answer}`, offers)).id, answer);
-  }
-
-  async shutDown(killAfterS: number | null): Promise<void> {
-    let refusal = '';
-    const isPossible = async (): Promise<boolean> => {
-      const { id = '', members = [] } = this.cluster ?? {};
-      if (members.filter(({ state }) => state === 'member').length < 3) return false;
-      const failed = await this.app.api
-        .planShutdown(id, { killAfterS })
-        .then(({ checks }) => checks.find(({ state }) => state === 'fail')?.detail ?? null, String);
-      if (failed !== null && failed !== refusal) log(`  ${(refusal = failed)}`);
-      return failed === null;
-    };
-    await this.waitFor('a plan', isPossible);
-    const { operation } = await this.app.api.shutDownCluster(this.cluster?.id ?? '', { killAfterS });
-    const find = () => this.app.snapshot().operations.find(({ id }) => id === operation);
-    await this.waitFor('the jobs', () => find()?.state !== 'running');
-    assert.equal(find()?.error, null);
-  }
-
-  waitUntilOff(): Promise<void> {
-    return this.waitFor('all nodes are off', () => this.#rig.nodes.every(({ isOn }) => !isOn));
-  }
-
-  waitUntilAsked(): Promise<ShutdownView> {
-    const { id } = this.#rig.stubborn;
-    return this.waitForView('the question', ({ detail, needsAttention }) => needsAttention && detail.includes(id));
-  }
-}
 
 const listPlaces = (runs: readonly Run[], floating: readonly string[] = []): string[] =>
   runs.flatMap(({ endMs, id, node }) => (endMs !== null ? [] : floating.includes(id) ? id : `${id} on ${node}`)).sort();
@@ -167,8 +81,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
       rig = await open();
       await rig.nodes[0].runOnConsole(INSTALL_CEPH);
       on = new Session(rig);
-      for (const { address, name: own } of rig.nodes)
-        await on.app.api.addHost({ name: own, address, port: 22, user: 'root', identityFile: rig.lab.identityFile });
+      await on.addHosts();
       places = listPlaces(await rig.lab.readRuns(), rig.floating);
       log(`running: ${places.join(', ')}`);
     });
@@ -220,7 +133,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
       async () => {
         await rig.stubborn.begin();
         await on.shutDown(null);
-        await on.waitUntilAsked();
+        await on.waitUntilAsked(rig.stubborn.id);
         await on.answer('cancel');
         const { detail } = await on.waitForView('undone', ({ phase }) => phase === 'undone');
         assert.match(detail, /^Everything that was running/);
@@ -235,12 +148,23 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
       const offOrder: string[] = [];
       for (const host of rig.nodes) host.onPowerOff(() => offOrder.push(host.name));
       await hp1.runOnConsole('rm -f /root/ceph-calls');
-      await on.shutDown(null);
+      if (rig.hasGuests) {
+        await hp1.runOnConsole("echo 'lock: backup' >> /etc/pve/qemu-server/100.conf");
+        await hp3.runOnConsole("echo 'lock: snapshot' >> /etc/pve/qemu-server/102.conf");
+        await hp2.runOnConsole(BEGIN_BACKUP);
+      }
+      const warnings = await on.shutDown(null);
+      if (rig.hasGuests)
+        assert.match(
+          warnings,
+          /100.* stale lock \(backup\).* backup of .*101.* is stopped.*102.* stale lock \(snapshot\)/,
+        );
       if (process.env['SHUTDOWN_KILLS'] !== undefined)
         await on.waitForView('off', () => rig.nodes.every(({ isOn }) => !isOn));
       on.kill();
       await on.waitUntilOff();
       assert.equal(offOrder[2], 'hp1', 'the monitor is the last');
+      rig.checkPowerOff?.();
       const stopped = await readRuns();
       const endsMs = rig.ordered.map((id) => stopped.findLast((run) => run.id === id)?.endMs ?? NaN);
       assert.ok(
@@ -269,6 +193,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
       const { detail } = await on.waitForView('started', ({ phase }) => phase === 'started');
       assert.match(detail, /^Everything that was running/);
       await checkRestored();
+      if (rig.hasGuests) assert.equal(await hp1.runOnConsole('! grep ^lock: /etc/pve/nodes/*/qemu-server/*.conf'), '');
       const started = await readRuns();
       const startsMs = rig.ordered.map((id) => started.findLast((run) => run.id === id)?.startMs ?? NaN);
       assert.ok(
@@ -284,7 +209,7 @@ export function describeShutdown(name: string, open: () => Promise<Rig>, rounds 
         const [hp1, hp2, hp3] = rig.nodes;
         await rig.stubborn.begin();
         await on.shutDown(null);
-        await on.waitUntilAsked();
+        await on.waitUntilAsked(rig.stubborn.id);
         await (rig.stubborn.isGuest ? on.answer('force') : rig.stubborn.end());
         await on.waitUntilOff();
         assert.deepEqual(rig.listResets(), []);

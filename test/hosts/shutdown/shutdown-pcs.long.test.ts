@@ -1,4 +1,5 @@
 /** Shuts down and starts a cluster that pcs created. Two nodes start Pacemaker at boot, as with crmsh, and the third does not. */
+import assert from 'node:assert/strict';
 import { stopUnit } from '../../broken-states/fault.ts';
 import { setEnabled } from '../matrix-hosts.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
@@ -11,10 +12,11 @@ ${setEnabled('pcsd pcsd-ruby', false)}
 ${LOG_RESOURCES}
 sed -i '1a [ "$1 $OCF_RESOURCE_INSTANCE" != "stop app" ] || [ ! -e /run/stop-fails ] || exit 1' /usr/lib/ocf/resource.d/pacemaker/Dummy`;
 
-/** The restart puts the resources into the run log. Without a record of its place, Pacemaker would start the group on another node. */
+/** The restart puts the resources into the run log. Without a record of its place, Pacemaker would start the group on another node. A failed stop of app asks for fencing. */
 const MOVE_GROUP = `set -e
 crm_attribute --name stop-all-resources --update true
 crm_resource --wait
+cibadmin --modify --scope resources --xml-text '<op id="app-stop-interval-0s" on-fail="fence"/>'
 crm_attribute --name stop-all-resources --delete
 crm_attribute --type rsc_defaults --name resource-stickiness --update 100
 crm_resource --ban --resource service --node hp1
@@ -46,7 +48,10 @@ async function open(): Promise<Rig> {
       },
       listResets: () => power.fenced,
       unplug: (host) => void power.withoutSupply.add(host),
-      checkHa: () => cluster.waitForResources(),
+      async checkHa() {
+        await cluster.waitForResources();
+        assert.match(await nodes[0].runOnConsole('cibadmin --query --scope resources'), /app-stop.* on-fail="fence"/);
+      },
       close: () => cluster.down(),
     };
   } catch (error) {

@@ -53,7 +53,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     }
   });
 
-  test('is rolled back when it cuts the nodes off from each other', async () => {
+  test('is refused when it would cut the nodes off from each other, and rolled back when that is accepted', async () => {
     for (const name of NODES) {
       lab.run(
         name,
@@ -62,12 +62,40 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     }
     try {
       const moved = 's/linknumber: 0/linknumber: 0\\n    mcastport: 5999/';
-      const { code, err } = lab.on('pve1', `${edit(moved)} && ${apply('--confirm-within 5')}`);
+      const former = applies.outcome();
+      const refused = lab.on('pve1', `${edit(moved)} && ${apply('--confirm-within 5')}`);
+      assert.equal(refused.code, 1);
+      assert.match(refused.err, /Nothing was changed.*would lose quorum.*--allow-quorum-loss\.\n.*UDP port 5999/);
+      assert.deepEqual(applies.outcome(), former);
+      lab.run('pve1', 'nft flush chain inet cut in');
+      lab.run('pve2', 'nft flush chain inet cut in');
+      assert.match(lab.on('pve1', apply('--dry-run')).err, /pve3 would be cut off and lose quorum/);
+      lab.run('pve3', 'nft flush chain inet cut in');
+      assert.doesNotMatch(lab.run('pve1', apply('--dry-run')), /network test shows|is blocked|No packets/);
+      for (const name of NODES) lab.run(name, 'nft add rule inet cut in udp dport 5999 drop');
+      const { code, err } = lab.on('pve1', apply('--confirm-within 5 --allow-quorum-loss'));
       assert.equal(code, 1);
       assert.match(err, /ring|were online|rejoin|did not report|had not reported|respond|answer|quorum|writable/);
       await applies.allIsAsBefore(90_000);
     } finally {
       for (const name of NODES) lab.on(name, 'nft delete table inet cut');
+    }
+  });
+
+  test('is refused when it moves all nodes to a network that passes nothing', () => {
+    const block = 'table inet cut { chain in { type filter hook input priority 0; ip daddr 172.30.9.0/24 drop; }; }';
+    NODES.forEach((name, index) => lab.run(name, `ip address add 172.30.9.${index + 1}/24 dev eth0; nft '${block}'`));
+    try {
+      const move = NODES.map(
+        (name, index) => `/name: ${name}$/,/}/s/ring0_addr: .*/ring0_addr: 172.30.9.${index + 1}/`,
+      );
+      const { code, err } = lab.on('pve1', `${edit(move.join(';'))} && ${apply('--confirm-within 5')}`);
+      assert.equal(code, 1);
+      assert.match(err, /Nothing was changed.*would lose quorum[^]*No packets arrive/);
+    } finally {
+      NODES.forEach((name, index) =>
+        lab.on(name, `nft delete table inet cut; ip address del 172.30.9.${index + 1}/24 dev eth0`),
+      );
     }
   });
 

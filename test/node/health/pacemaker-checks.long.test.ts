@@ -20,8 +20,10 @@ const pairs = (set: string, values: Readonly<Record<string, string | number>>): 
     .map(([name, value]) => `<nvpair id="n${ids++}" name="${name}" value="${value}"/>`)
     .join('')}</${set}>`;
 const meta = (values: Readonly<Record<string, string | number>>): string => pairs('meta_attributes', values);
+const monitors = (id: string): string =>
+  `<operations><op id="${id}-monitor" name="monitor" interval="10s"/></operations>`;
 const dummy = (id: string, inside = ''): string =>
-  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${inside}</primitive>`;
+  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${inside}${inside.includes('<operations') ? '' : monitors(id)}</primitive>`;
 const location = (id: string, resource: string, node: string, score: string | number): string =>
   `<rsc_location id="${id}" rsc="${resource}" node="${node}" score="${score}"/>`;
 const ban = (resource: string, node: string): string =>

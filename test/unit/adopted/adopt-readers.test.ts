@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
+import { readBuild } from '../../../agent/core/conf/builds.ts';
 import { managerOfHost } from '../../../agent/core/health/observation/host-state.ts';
 import {
   knetLinks,
@@ -19,7 +20,6 @@ import {
 } from '../../../agent/core/tool-output/read-cmap.ts';
 import { readCfgTool, readQuorumTool } from '../../../agent/core/read-host/observation/read-tools.ts';
 import {
-  corosyncVersion,
   dialectOf,
   majorOf,
   packageVersions,
@@ -202,7 +202,10 @@ RING ID 1
 
 describe('versions', () => {
   test('are told by the programs and the packages', () => {
-    assert.equal(corosyncVersion("Corosync Cluster Engine, version '2.4.4-dirty'\nCopyright"), '2.4.4-dirty');
+    assert.equal(
+      readBuild("Corosync Cluster Engine, version '2.4.4-dirty'\nCopyright")?.version ?? null,
+      '2.4.4-dirty',
+    );
     assert.equal(proxmoxVersion('pve-manager/8.2.4/faa83925c9641325 (running kernel: 6.8.8-2-pve)'), '8.2.4');
     const packages = packageVersions(
       'pacemaker 2.1.5-1+deb12u1 install ok installed\npve-cluster 8.0.7 install ok installed\n',

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { hasLocalPmxcfs, runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
@@ -16,6 +15,7 @@ import { HostWatcher } from '../../../electron/host/read-host/host-watcher.ts';
 import { ShellSession } from '../../../electron/host/read-host/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
 import { conf, partition, recorded } from './recorded-cluster.ts';
+import { openScriptedShell, type ScriptedAnswer } from './scripted-shell.ts';
 
 const TIMED_OUT = 124;
 
@@ -29,26 +29,17 @@ function watchedHost(answers: Record<string, number | string | (number | string)
     sessions: 0,
     wake: (): void => undefined,
   };
+  const answer = (name: string): ScriptedAnswer => {
+    host.asked.push(name);
+    const given = answers[name] ?? '';
+    const next = Array.isArray(given) ? (given.shift() ?? '') : given;
+    return typeof next === 'number' ? { text: '', code: next } : { text: next, code: 0 };
+  };
   const open = (): Promise<OpenedCommand> => {
     host.sessions += 1;
-    const stdin = new PassThrough();
-    const stdout = new PassThrough();
-    let mark = '';
-    host.wake = () => void stdout.write(`${mark} wake\n`);
-    stdin.setEncoding('utf8').on('data', (script: string) => {
-      host.script += script;
-      mark ||= /=[0-9a-f]{24}=/.exec(script)?.[0] ?? '';
-      for (const [, name = ''] of script.matchAll(/(?:\bask '?|= begin )([a-z][a-z-]+)[' ;]/g)) {
-        host.asked.push(name);
-        const given = answers[name] ?? '';
-        const answer = Array.isArray(given) ? (given.shift() ?? '') : given;
-        const [text, code] = typeof answer === 'number' ? ['', answer] : [answer, 0];
-        stdout.write(`${mark} begin ${name}\n${text}\n${mark} end ${name} ${code}\n`);
-      }
-      if (script.includes(`${mark} done`)) stdout.write(`${mark} done\n`);
-    });
-    const closed = once(stdin, 'end').then(() => 0);
-    return Promise.resolve({ stdin, stdout, stderr: new PassThrough(), closed, close: () => undefined });
+    const { command, wake } = openScriptedShell(answer, (script) => (host.script += script));
+    host.wake = wake;
+    return Promise.resolve(command);
   };
   const watcher = new HostWatcher(
     { open },

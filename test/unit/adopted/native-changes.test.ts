@@ -149,6 +149,7 @@ const PLAIN: TrialNeeds = {
   method: 'reload',
   disarmedBy: null,
   raisesTimers: false,
+  createsAuthkey: false,
   changesQDevice: false,
   hasSafeRollback: true,
   mayRunPacemaker: false,

@@ -43,12 +43,26 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
   });
 
   for (const line of [
+    'meta: ctime=1764000000,uid=abcdefghijklmnopqrst',
+    'new-in-10: 1',
+    'retention: mode=weekly,keep=3',
+  ])
+    test(`"${line}" names nothing of the node, and needs no choice`, async () => {
+      assert.deepEqual([await ofMachine(`${line}\n`), await ofContainer(`${line}\n`)], [null, null]);
+    });
+
+  for (const line of [
     'args: -smbios x',
     'affinity: 0-3',
     'hugepages: 2',
     'rng0: /dev/hwrng',
     'vga: virtio-gl',
-    'new-in-10: 1',
+    'new-in-10: /srv/a',
+    'new-in-10: size=1,source=local:iso/a.iso',
+    'new-in-10: 0000:01:00.0',
+    'new-in-10: mapping=card',
+    'accel0: fast',
+    'host-clock: 1',
   ])
     test(`"${line}" is a question, to which the person may say "migrate"`, async () => {
       const [key] = line.split(':');

@@ -93,36 +93,19 @@ describe('the settings', () => {
       const marks = [{ hosts: ['a'], colour: 'red' as const, readOnly: true }];
       const saved = { hosts: [{ id: 'a', host }], marks, maintenance: { a: 5 } };
       saveSettings(join(directory, 'new'), saved, EMPTY);
-      assert.deepEqual(loadSettings(join(directory, 'new')), { ...saved, warning: null });
+      assert.deepEqual(loadSettings(join(directory, 'new')), saved);
       assert.equal(statSync(join(directory, 'new', 'hosts.json')).mode & 0o777, 0o600);
       assert.deepEqual(readdirSync(join(directory, 'new')), ['hosts.json']);
     });
   });
   test('no file means no hosts', () => {
-    within((directory) =>
-      assert.deepEqual(loadSettings(directory), { hosts: [], marks: [], maintenance: {}, warning: null }),
-    );
+    within((directory) => assert.deepEqual(loadSettings(directory), { hosts: [], marks: [], maintenance: {} }));
   });
-  test('the file of an older version is loaded, and that of a newer one is kept', () => {
+  test('the file of an older version is loaded', () => {
     within((directory) => {
       const hosts = [{ id: 'a', host }];
       writeFileSync(join(directory, 'hosts.json'), JSON.stringify({ version: 1, hosts }));
-      assert.deepEqual(loadSettings(directory), { hosts, marks: [], maintenance: {}, warning: null });
-      writeFileSync(join(directory, 'hosts.json'), JSON.stringify({ version: 99, hosts }));
-      assert.match(loadSettings(directory).warning ?? '', /format 99, .* format 2\. .*install the newer version/);
-      assert.match(readdirSync(directory).join(), /^hosts\.json\.newer/);
-    });
-  });
-  test('a damaged file is set aside with a message', () => {
-    within((directory) => {
-      for (const text of ['{', '{"version":1,"hosts":[{"id":"a"}]}', '']) {
-        writeFileSync(join(directory, 'hosts.json'), text);
-        const { hosts, warning } = loadSettings(directory);
-        assert.deepEqual(hosts, []);
-        assert.match(warning ?? '', /damaged/);
-        assert.ok(!readdirSync(directory).includes('hosts.json'));
-      }
-      assert.ok(readdirSync(directory).length >= 1);
+      assert.deepEqual(loadSettings(directory), { hosts, marks: [], maintenance: {} });
     });
   });
 });

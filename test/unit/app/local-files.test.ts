@@ -129,6 +129,17 @@ describe('saving', () => {
     assert.equal(contents('later.conf'), conf(2000));
   });
 
+  test('a file that was closed without saving can be opened again with its edit', async () => {
+    const { close, contents, edit, listClosed, reopen, save, state, user } = startEditor();
+    await edit();
+    user.answers.push('discard');
+    await close();
+    assert.equal(state.value, null);
+    reopen(listClosed()[0]?.id ?? '');
+    assert.ok(await save());
+    assert.deepEqual([contents(), listClosed()], [conf(2000, 2), []]);
+  });
+
   test('a read-only file fails with the reason, and Close then keeps the edit', async () => {
     const { at, close, contents, edit, state, user } = startEditor();
     chmodSync(at('a.conf'), 0o444);

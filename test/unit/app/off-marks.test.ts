@@ -1,6 +1,6 @@
 /** The marks of nodes that are off on purpose: their file, their end, and the plans to wake them. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -56,20 +56,8 @@ test('marks outlast the app, those of a second app stay, and the demo leaves non
     nodes: [RECORD, other],
   });
   assert.deepEqual(new OffMarks(folder, assert.fail).list(), [RECORD, other]);
-});
-
-test('a damaged or newer file is kept aside, with a warning', (t) => {
-  for (const text of ['{"version":1,"nodes":[{', '{"version":2,"nodes":[]}']) {
-    const folder = makeFolder(t);
-    writeFileSync(join(folder, 'off-nodes.json'), text);
-    const warnings: string[] = [];
-    assert.deepEqual(new OffMarks(folder, (warning) => warnings.push(warning)).list(), []);
-    assert.match(warnings.join(), /no node is marked as off/);
-    assert.deepEqual(
-      readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8')),
-      [text],
-    );
-  }
+  first.reload();
+  assert.deepEqual(first.list(), [RECORD, other]);
 });
 
 test('a mark ends when its node has rejoined, or has not shut down within an hour', (t) => {

@@ -12,10 +12,12 @@ import { after, afterEach, beforeEach, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appendLine, replaceFile, writeNewFile } from '../../../agent/os/durable-file.ts';
 import { readConfRecord, writeConfRecord } from '../../../agent/node/conf-record.ts';
+import { checkStores } from '../../../electron/host/damage-notices.ts';
+import { examineStore } from '../../../electron/host/stores/store.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { saveLine } from '../../../electron/host/saving.ts';
-import { EMPTY, type Saved, unusableSecrets, loadSettings, saveSettings } from '../../../electron/host/settings.ts';
+import { EMPTY, HOSTS, type Saved, loadSettings, saveSettings } from '../../../electron/host/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-saving-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -50,6 +52,17 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     rmSync(at('filler'));
     saveSettings(disk, many, listOf('old'));
     assert.equal(saved(disk).length, 91);
+  });
+
+  test('a damaged file of which no copy fits is named, and is not replaced', () => {
+    writeFileSync(at('hosts.json'), '{"version": 2, "hos');
+    leave(0);
+    assert.match(
+      checkStores(disk).join(),
+      /hosts\.json was damaged\..* no copy could be made: no space left on device\.$/,
+    );
+    assert.throws(() => saveSettings(disk, listOf('new'), EMPTY), /could not be saved, and is unchanged/);
+    assert.equal(readFileSync(at('hosts.json'), 'utf8'), '{"version": 2, "hos');
   });
 
   test('a line that does not fit leaves no part of it', () => {
@@ -149,8 +162,7 @@ describe('two apps with the same settings', () => {
     saveSettings(directory, { ...listOf('a', 'b', 'c'), maintenance: { a: 1, b: 2 } }, first);
     const mark = { hosts: ['b'], colour: 'red' as const, readOnly: true };
     saveSettings(directory, { hosts: [hostNamed('b')], marks: [mark], maintenance: {} }, first);
-    const { warning: _, ...now } = loadSettings(directory);
-    assert.deepEqual(now, { ...listOf('b', 'c'), marks: [mark], maintenance: { b: 2 } });
+    assert.deepEqual(loadSettings(directory), { ...listOf('b', 'c'), marks: [mark], maintenance: { b: 2 } });
   });
 
   test('lose nothing and go on when one of them is killed while it saves', async () => {
@@ -162,7 +174,7 @@ describe('two apps with the same settings', () => {
       writer.kill('SIGKILL');
       await once(writer, 'exit');
       const before = loadSettings(directory);
-      assert.equal(before.warning, null);
+      assert.equal(examineStore(directory, HOSTS).fault, null);
       const { hosts } = before;
       saveSettings(directory, { ...before, hosts: [...hosts, hostNamed(`after${delayMs}`)] }, before);
       assert.equal(saved(directory).length, hosts.length + 1);
@@ -175,22 +187,6 @@ test('a line after one that a crash has cut short begins anew', () => {
   writeFileSync(file, 'whole\nhal');
   appendLine(file, 'next');
   assert.equal(readFileSync(file, 'utf8'), 'whole\nhal\nnext\n');
-});
-
-test('a file of secrets that is damaged or newer is kept aside and named', () => {
-  const directory = mkdtempSync(join(folder, 'secrets-'));
-  assert.equal(unusableSecrets(directory), null);
-  writeFileSync(join(directory, 'secrets.json'), '{"version": 1, "sec');
-  assert.match(
-    unusableSecrets(directory) ?? '',
-    /secrets\.json was damaged\. It was renamed to .*secrets\.json\.damaged-/,
-  );
-  writeFileSync(join(directory, 'secrets.json'), '{"version": 2}');
-  assert.match(
-    unusableSecrets(directory) ?? '',
-    /has format 2, .* reads format 1.* renamed to .*secrets\.json\.newer-/,
-  );
-  assert.equal(readdirSync(directory).length, 2);
 });
 
 test('a node keeps a damaged record of its files aside', () => {

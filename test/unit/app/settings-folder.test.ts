@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { listSavedNotices } from '../../../electron/host/damage-notices.ts';
 import { openSettingsFolder } from '../../../electron/host/settings-folder.ts';
 import { EMPTY, loadSettings, saveSettings } from '../../../electron/host/settings.ts';
 
@@ -92,7 +93,7 @@ test('an entry that the user has removed does not come back, and one that an old
   saveSettings(ofBrowser, { ...EMPTY, hosts: [later] }, EMPTY);
   appendFileSync(join(ofBrowser, 'known_hosts'), '192.0.2.3 ssh-ed25519 BBBB\n');
   open();
-  assert.deepEqual(loadSettings(ofWindow), { ...EMPTY, hosts: [later], warning: null });
+  assert.deepEqual(loadSettings(ofWindow), { ...EMPTY, hosts: [later] });
   assert.equal(text(ofWindow, 'known_hosts'), '192.0.2.3 ssh-ed25519 BBBB\n');
   assert.ok(!existsSync(join(ofWindow, 'start-without-lab')));
 });
@@ -109,6 +110,7 @@ test('a file that cannot be used is named and kept, on either side, and the rest
   cpSync(RELEASED, other.ofBrowser, { recursive: true });
   mkdirSync(other.ofWindow, { recursive: true });
   writeFileSync(join(other.ofWindow, 'hosts.json'), '{"vers');
-  assert.match(other.open().warnings.join(), /was damaged\. It is kept as .*damaged-\d+\.$/);
+  other.open();
+  assert.match(listSavedNotices(other.ofWindow)[0]?.message ?? '', /was damaged\..* A copy is kept as /);
   assert.deepEqual(loadSettings(other.ofWindow), loadSettings(RELEASED));
 });

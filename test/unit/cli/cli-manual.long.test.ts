@@ -101,7 +101,11 @@ describe('the manual', () => {
 
   test('names only labels that the app has', () => {
     const project = join(MANUAL_FOLDER, '../..');
-    const ofCore = ['agent/core/health/{finding,cluster/node-state,presenter/label}.ts', 'agent/core/repair/offer.ts'];
+    const ofCore = [
+      'agent/core/health/{finding,cluster/node-state,presenter/label}.ts',
+      'agent/core/repair/offer.ts',
+      'agent/core/conf/rules/totem.ts',
+    ];
     const code = globSync(['{renderer,electron}/**/*.{ts,vue}', ...ofCore], { cwd: project })
       .map((file) => readFileSync(join(project, file), 'utf8'))
       .join('\n')

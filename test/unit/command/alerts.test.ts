@@ -1,15 +1,7 @@
-/** When `ringmaster watch` notifies, and when it tries a delivery again. Time is simulated. */
+/** When `ringmaster watch` notifies. Time is simulated. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideAlert, NO_ALERTS, type Condition, type Sample } from '../../../electron/command/watch/alerts.ts';
-import {
-  EMPTY_OUTBOX,
-  enqueue,
-  findDue,
-  noteDelivery,
-  noteFailure,
-  type Outbox,
-} from '../../../electron/command/watch/outbox.ts';
 
 const TIMING = { alertAfterMs: 15_000, recoverAfterMs: 60_000 };
 const HOUR = 3600;
@@ -82,20 +74,4 @@ test('a day with ever new faults tells each incident, and keeps none of them', (
     Array.from({ length: 7 }, () => ['problem critical', 'recovered ok']).flat(),
   );
   assert.equal(kept, 0);
-});
-
-test('a receiver that is down for a day is tried every five minutes, and then gets the first and the newest in order', () => {
-  let outbox: Outbox<number> = EMPTY_OUTBOX;
-  const delivered: number[] = [];
-  let attempts = 0;
-  for (let second = 0; second < 25 * HOUR; second += 1) {
-    if (second < 24 * HOUR && second % 600 === 0) outbox = enqueue(outbox, second / 600);
-    const due = findDue(outbox, second * 1000);
-    if (due === undefined) continue;
-    if (second < 24 * HOUR) attempts += 1;
-    else delivered.push(due);
-    outbox = second < 24 * HOUR ? noteFailure(outbox, second * 1000) : noteDelivery(outbox);
-  }
-  assert.ok(attempts > 288 && attempts < 300, `${attempts}`);
-  assert.deepEqual(delivered, [0, ...Array.from({ length: 49 }, (_, index) => 95 + index)]);
 });

@@ -81,6 +81,22 @@ test('bad usage exits with 3, and no secret is taken or repeated', async () => {
   }
 });
 
+test('check notes a corosync.conf that Corosync 3.2 would reject, and counts no warning for it', async () => {
+  const status = readFileSync(join(project, 'test/fixtures/adopt/knet.quorum-s.txt'), 'utf8');
+  const nodes = [1, 2, 3].map(
+    (id) => `  node {\n    name: db${id}\n    nodeid: ${id}\n    ring0_addr: 10.0.0.${id}\n  }\n`,
+  );
+  const check = async (setting: string): Promise<string> => {
+    const conf = `${CONF.replace('}', `  ${setting}\n}`)}nodelist {\n${nodes.join('')}}\nquorum {\n  provider: corosync_votequorum\n}\n`;
+    const pasted = `root@db1:~# corosync-quorumtool -s\n${status}root@db1:~# cat /etc/corosync/corosync.conf\n${conf}`;
+    return (await user.run('check', user.write('pasted.txt', pasted))).stdout;
+  };
+  const old = await check('transport: udpu');
+  const ready = await check('secauth: on');
+  assert.match(old, /^Note: corosync\.conf is not ready for Corosync 3\.2\./m);
+  assert.equal(old.replace(/^Note: corosync\.conf.*\n/m, ''), ready);
+});
+
 test('check reads a file or standard input, and its first line suits a monitoring plugin', async () => {
   const healthy = user.start('check', '-');
   healthy.child.stdin.end(readFileSync(HEALTHY));
@@ -169,10 +185,32 @@ test('at a terminal it asks for the host key and the password, and does not show
 
 test('damaged settings stay as they are, and refuse a change because they may have the read-only mode', async () => {
   for (const name of ['hosts.json', 'secrets.json', 'off-nodes.json']) user.write(`.config/ringmaster/${name}`, '{');
-  assert.equal((await user.run('check', HEALTHY)).code, 0);
   const { stderr } = await user.run('apply', user.write('corosync.conf', CONF), '--yes', '--target', '127.0.0.1:1');
   assert.match(stderr, /read-only mode, so nothing was changed/);
-  assert.deepEqual(readdirSync(user.settings).sort(), ['hosts.json', 'off-nodes.json', 'secrets.json']);
+  for (const name of ['hosts.json', 'secrets.json', 'off-nodes.json'])
+    assert.equal(readFileSync(join(user.settings, name), 'utf8'), '{');
+});
+
+test('every command names a damaged file and its copy once, and the result of check still comes first', async () => {
+  const path = user.write('.config/ringmaster/shutdowns.json', '{"version": 1, "shut');
+  const notice = new RegExp(
+    `^ringmaster: ${path} was damaged\\..* A copy is kept as ${path}\\.damaged-\\w{8}\\.`,
+    'gm',
+  );
+  const conf = user.write('corosync.conf', CONF);
+  const json = await user.run('check', HEALTHY, '--json');
+  assert.deepEqual([json.code, (JSON.parse(json.stdout) as { state: string }).state], [0, 'ok']);
+  const others = [
+    ['plan', conf],
+    ['may-stop', '127.0.0.1:1'],
+    ['start', '127.0.0.1:1'],
+  ];
+  for (const { stderr } of [json, ...(await Promise.all(others.map((words) => user.run(...words))))])
+    assert.equal(stderr.match(notice)?.length, 1, stderr);
+  const command = quoteAll([process.execPath, LAUNCHER, 'check', HEALTHY, '--settings', user.settings]);
+  const joined = spawnSync('sh', ['-c', `${command} 2>&1`], { encoding: 'utf8' }).stdout;
+  assert.match(joined, /^OK - [^]*was damaged/);
+  assert.equal(readdirSync(user.settings).length, 3);
 });
 
 test('watch tells of a lost cluster once, and repeats a failed delivery without showing the URL', async () => {
@@ -190,7 +228,9 @@ test('watch tells of a lost cluster once, and repeats a failed delivery without 
   running.child.kill();
   const { all, code, stderr, stdout } = await running.ended;
   assert.deepEqual([code, bodies.length, bodies[0]], [0, 2, bodies[1]], all);
-  assert.equal(readFileSync(join(user.home, 'events'), 'utf8'), `lost unknown\n${bodies[0]}\n`);
+  const { allowed_mentions: _, content, message, ...common } = JSON.parse(bodies[0] ?? '') as Record<string, unknown>;
+  assert.deepEqual([content, message], [common['text'], common['text']]);
+  assert.equal(readFileSync(join(user.home, 'events'), 'utf8'), `lost unknown\n${JSON.stringify(common)}\n`);
   assert.match(stdout, /^\S+ UNKNOWN - [^\n]+\n$/);
   assert.match(stderr, /HTTP status 503/);
   assert.doesNotMatch(stderr, /hunter2/);

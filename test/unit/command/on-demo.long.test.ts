@@ -106,6 +106,13 @@ test('--yes makes none of the risky choices', async () => {
   assert.equal(whyNotConfirmed({ ...risky, ha: { ...ha, refusalWhileArmed: 'No.' } }, all), 'No.');
 });
 
+test('a loss of quorum that the network test predicts needs its own flag', async () => {
+  const planned = await plan((await readConf()).replaceAll(/linknumber: (\d)/g, '$&\n    mcastport: 600$1'));
+  const others = { ...YES, disarmHa: true, allowUnsafeRollback: true };
+  assert.match(whyNotConfirmed(planned, others) ?? '', /would lose quorum.*--allow-quorum-loss/);
+  assert.equal(whyNotConfirmed(planned, { ...others, allowQuorumLoss: true }), null);
+});
+
 test('the back end refuses the apply in read-only mode', async () => {
   const planned = await plan(setValue(await readConf(), 'totem', 'token', '5000'));
   await app.api.markCluster(cluster().id, { colour: null, readOnly: true });

@@ -81,6 +81,7 @@ describe('the invariant of the apply matrix', () => {
     name: 'n1',
     facts: { token: '3650' },
     configVersion: '1',
+    authkey: 'a',
     corosyncPid: '7',
     tokensReceived: 5,
     files: [],
@@ -107,6 +108,15 @@ describe('the invariant of the apply matrix', () => {
   test('a kept edit must be on disk and in effect', () => {
     assert.match(check({}, { outcome: 'kept' }), /expected "5650"\n.*not the kept file/);
     assert.equal(check({ facts: { token: '5650' }, ...file(MARKER + OLD) }, { outcome: 'kept' }), '');
+  });
+
+  test('a rollback restores the authkey, and a kept edit replaces only a key that the nodes did not share', () => {
+    const kept = { outcome: 'kept', promised: {} } as const;
+    const edited = file(MARKER + OLD);
+    assert.match(check({ authkey: 'b' }), /the authkey is "b"/);
+    assert.match(check({ authkey: 'b', ...edited }, kept), /the authkey is "b"/);
+    assert.equal(check({ authkey: 'b', ...edited }, { ...kept, before: [node({ authkey: '' })] }), '');
+    assert.match(check({ authkey: '', ...edited }, { ...kept, before: [node({ authkey: '' })] }), /no common authkey/);
   });
 
   test('a broken file may stay only after a refusal', () => {

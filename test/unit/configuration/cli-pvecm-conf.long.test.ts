@@ -63,7 +63,7 @@ describe('pvecm conf check', () => {
     const [found] = report(check(open, '--against', good, '--json').stdout);
     assert.deepEqual(
       found?.warnings.map(({ rule }) => rule),
-      ['config-version-not-raised', 'worse-security'],
+      ['config-version-not-raised', 'no-crypto', 'worse-security'],
     );
     assert.deepEqual(
       found.consequences.flatMap(({ topic, trend }) => (trend === 'same' ? [] : topic)),
@@ -135,7 +135,7 @@ describe('pvecm conf check', () => {
     assert.equal(status, 1);
     assert.match(
       stdout,
-      /bad\.conf:\d+:19: error: config_version must be a whole number[\s\S]*crashes[\s\S]*fix: Change to 1/,
+      /bad\.conf:\d+:19: error: config_version must be a whole number[\s\S]*crashes[\s\S]*fix: Move the comment to its own line/,
     );
   });
 
@@ -184,6 +184,14 @@ describe('pvecm conf check', () => {
     );
   });
 
+  test('what Corosync 3.2 rejects is a warning for corosync3, and an error for corosync3.2', () => {
+    const plain = file('plain.conf', GOOD.replace('secauth: on', 'secauth: off'));
+    const [three, newer] = ['corosync3', 'corosync3.2'].map((dialect) => check('--json', '--dialect', dialect, plain));
+    assert.deepEqual([three?.status, newer?.status], [0, 1]);
+    assert.match(three?.stdout ?? '', /"warnings":\[\{"rule":"no-crypto".*Corosync 3\.2 rejects/);
+    assert.match(newer?.stdout ?? '', /"errors":\[\{"rule":"no-crypto".*"dialect":"corosync3\.2"/);
+  });
+
   test('a file of Corosync 2 is recognised, and one of Pacemaker gets no word on /etc/pve', () => {
     const rings = GOOD.replace(/ *(?:link_mode|ip_version).*\n| *interface \{[^}]*\}\n/g, '')
       .replace('transport: knet', 'transport: udpu\n  rrp_mode: passive')
@@ -193,7 +201,7 @@ describe('pvecm conf check', () => {
     assert.equal(status, 0);
     assert.match(
       stdout,
-      /warning: Corosync 3 would reject this file: .*\n.*\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would reject/,
+      /warning: Corosync 3 would reject this file: .*\n.*\n.*Corosync 3\.2 rejects the udpu transport.*\n.*\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would reject/,
     );
     assert.match(check('--json', '--dialect', 'corosync3', old).stdout, /crypto-needs-knet.*"dialect":"corosync3"/);
     assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);

@@ -36,6 +36,11 @@ test('a sound design gets no advice', () => {
     for (const proxmox of [false, true]) assert.equal(rulesOf(text, { proxmox }), '');
 });
 
+test('missing encryption gets advice only where no warning about Corosync 3.2 covers it', () => {
+  const text = setValue(SOUND, 'totem', 'crypto_cipher', 'none');
+  assert.deepEqual([rulesOf(text, { dialect: 'bundled' }), rulesOf(text)], ['no-encryption', '']);
+});
+
 test('each weak design gets one piece of advice, on its line', () => {
   const cases = [
     [confOf([1]), 'single-node!', 'nodelist {'],
@@ -57,7 +62,6 @@ test('each weak design gets one piece of advice, on its line', () => {
       'last-man-without-wait',
       'last_man_standing: 1',
     ],
-    [setValue(SOUND, 'totem', 'crypto_cipher', 'none'), 'no-encryption', 'crypto_cipher: none'],
   ] as const;
   for (const [text, rule, line] of cases) {
     assert.equal(rulesOf(text), rule);

@@ -31,7 +31,7 @@ const FIXABLE = `
 bundled-broadcast bundled-sctp choice choice-ignored cipher-needs-hash cluster-name-missing config-version-missing
 config-version-number config-version-positive consensus-below-token crypto-needs-knet device-excludes device-majority
 device-outweighs device-votes dotted-number dotted-place dscp expected-votes interface-without-link key-outside-section knet-mtu
-line-ends links-need-knet links-need-names missing-closing-brace name-not-stored netmtu-range no-quorum node-name-missing not-a-line
+line-ends links-need-knet links-need-names missing-closing-brace name-not-stored netmtu-range no-crypto no-quorum node-name-missing not-a-line
 nul-byte number priority-needs-knet proxmox-interface-missing proxmox-interface-unused proxmox-key-as-section proxmox-version
 proxmox-words qdevice-ffsplit-node-votes qdevice-ffsplit-votes qdevice-heuristics qdevice-host qdevice-ip-version qdevice-model
 qdevice-no-votes qdevice-nodelist qdevice-tie-breaker qdevice-timeout qdevice-two-nodes quorum-out-of-reach quorum-provider quotes

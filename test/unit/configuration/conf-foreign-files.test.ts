@@ -56,7 +56,7 @@ describe('a pasted file', () => {
       ),
       GOOD,
     );
-    fixOnly(GOOD.replace('10.0.0.2', '{{ address }}'), /template placeholder/);
+    fixOnly(GOOD.replace('10.0.0.2', '{{ address }}'), /Jinja template/);
   });
 });
 
@@ -93,8 +93,8 @@ describe('noise', () => {
     const slow = changing('totem.token=30000')(GOOD);
     assert.deepEqual(listRules(slow), ['info timer-very-long']);
     assert.deepEqual(listRules(changing('totem.transport=udpu, totem.secauth=off')(slow)), [
-      'info no-crypto',
-      'info transport-not-knet',
+      'warning no-crypto',
+      'warning transport-not-knet',
     ]);
   });
 });

@@ -17,7 +17,7 @@ const IN_THE_CORPUS = [
   'no-quorum node-empty node-name-missing nodeid-knet nodeid-missing nodeid-twice nodelist-missing',
   'not-a-line nul-byte number ping-timeout poll-period priority priority-needs-knet quorum-provider quotes',
   'repeated-key ringnumber-ignored rrp-ignored sctp secauth-word second-nodelist section-needs-key',
-  'section-open-at-end section-without-name stray-closing-brace strange-character text-after-brace',
+  'section-open-at-end section-without-name stray-closing-brace strange-character subsection-ignored text-after-brace',
   'text-after-closing-brace tie-breaker-node tie-breaker-odd tie-breaker-off timer-too-short timer-very-long token-too-short',
   'token-very-short totem-missing totem-version tree-needs-majority',
   'trailing-comment ttl-needs-udp two-node-count two-node-device two-node-tie-breaker two-node-wait uidgid-key unknown-key unknown-section',

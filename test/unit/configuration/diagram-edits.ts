@@ -13,6 +13,7 @@ import { linkSetting, nodeSetting, withQuorumFlag, withTyped } from '../../../ag
 import { err, ok, type Result } from '../../../agent/core/result.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { generateForm, generateText } from './cluster-forms.ts';
+import { addComments } from './commented-files.ts';
 
 export interface DiagramEdit {
   readonly name: string;
@@ -36,7 +37,7 @@ export function generateFile(seed: number): { readonly text: string; readonly fa
   );
   let text = seed % 7 === 0 ? COROSYNC_2(oldNodes.join('')) : generateText(form);
   if (chance.happens(0.2)) text = setValue(text, 'quorum', 'expected_votes', String(form.nodes.length));
-  if (chance.happens(0.5)) text = text.replaceAll(/^([ \t]*)(node|quorum) \{/gm, '$1# a comment\n$&');
+  if (chance.happens(0.5)) text = addComments(text, chance, { above: 0.4, trailing: 0 });
   if (chance.happens(0.2)) text = text.replaceAll('\n', '\r\n');
   const { dialect } = recogniseDialect(text);
   return {

@@ -1,12 +1,14 @@
 /** The plan, the measurement and the result of a drill. The log lines are invented, in the words of Corosync 3.1 and Pacemaker 3.0. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setValue } from '../../../agent/core/conf/index.ts';
 import { drillSchema, NOT_MEASURED, type Drill, type Fault } from '../../../agent/core/drill/drill.ts';
 import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { planDrill, toLoss, type DrillScene } from '../../../agent/core/drill/plan.ts';
 import { formatDrillReport } from '../../../agent/core/drill/report.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
+import { conf } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from '../health/invented-pacemaker.ts';
 import { assessAnswers } from '../health/pacemaker-answers.ts';
 
@@ -14,11 +16,12 @@ const RESOURCES: Invented[] = [
   { id: 'power', agent: 'stonith:fence_ipmilan', node: 'db3' },
   { id: 'web', agent: 'ocf:heartbeat:Dummy' },
 ];
-const { facts } = assessAnswers({
+const ANSWERS = {
   monitor: formatMonitor(RESOURCES),
   cib: formatCib(RESOURCES),
   scheduler: `= next\n= loss db1\n * Fence (reboot) db1 'peer is no longer part of the cluster'\n * Move       web      ( db1 -> db2 )\n= times\n`,
-});
+};
+const { facts } = assessAnswers(ANSWERS);
 const ISOLATE = { kind: 'isolate', node: 'db1' } as const;
 const POWER = { kind: 'power', node: 'db1' } as const;
 
@@ -109,7 +112,8 @@ test('a drill is refused unless the checks pass, the votes hold, and every workl
   const withCluster = (changes: Partial<typeof facts.cluster>) => ({
     facts: { ...facts, cluster: { ...facts.cluster, ...changes } },
   });
-  assert.match(refusalOf(POWER, { checks: [{ id: 'recovery', answer: 'unknown', results: [] }] }), /has no answer/);
+  const results = [{ check: 'recovery', answer: 'unknown', subjects: ['web'] }] as const;
+  assert.match(refusalOf(POWER, { checks: [{ id: 'recovery', answer: 'unknown', results }] }), /has no answer/);
   const effects = [{ name: 'web', fate: 'unknown', to: [] } as const];
   const forecast = { isQuorate: true, resets: [], effects, basis: '' };
   assert.match(refusalOf(POWER, { forecast }), /does not recover web/);
@@ -118,6 +122,59 @@ test('a drill is refused unless the checks pass, the votes hold, and every workl
   assert.match(refusalOf(POWER, withCluster({ quorum: { ...quorum, quorum: 3 } })), /would lose quorum/);
   assert.match(refusalOf(ISOLATE, withCluster({ quorum: { ...quorum, quorum: 1 } })), /either side could fence/);
   assert.match(refusalOf({ kind: 'link', link: 0, node: 'db3' }, withCluster({ links: [0] })), /db3 would be cut off/);
+});
+
+const refusalsWith = (fault: Fault, answers: Readonly<Record<string, string>>): string =>
+  plan(fault, { facts: assessAnswers({ ...ANSWERS, ...answers }).facts }).refusals.join(' ');
+
+test('a check that the cluster does not use refuses no drill', () => {
+  const checks = (['workloads', 'recovery'] as const).map((id) => ({ id, answer: 'unknown' as const, results: [] }));
+  for (const fault of [POWER, ISOLATE]) assert.deepEqual(plan(fault, { checks }).refusals, []);
+});
+
+test('a node that could fence the others without quorum is not isolated, but its power may be cut', () => {
+  const withPolicy = (policy: string) => ({ cib: formatCib(RESOURCES, { 'no-quorum-policy': policy }) });
+  for (const policy of ['ignore', 'Ignore', 'IGNORE']) {
+    assert.match(refusalsWith(ISOLATE, withPolicy(policy)), /no-quorum-policy is ignore, so db1 could fence/);
+    assert.equal(refusalsWith(POWER, withPolicy(policy)), '');
+  }
+  for (const policy of ['stop', 'freeze', 'demote', 'fence'])
+    assert.equal(refusalsWith(ISOLATE, withPolicy(policy)), '');
+  assert.match(refusalsWith(ISOLATE, { cib: '<damaged' }), /no-quorum-policy could not be read/);
+  const withRemote = (node: string) => {
+    const resources = [...RESOURCES, { id: 'far', agent: 'ocf:pacemaker:remote', node }];
+    return { monitor: formatMonitor(resources), cib: formatCib(resources) };
+  };
+  assert.match(refusalsWith(ISOLATE, withRemote('db1')), /db1 could fence far/);
+  assert.doesNotMatch(refusalsWith(ISOLATE, withRemote('db2')), /could fence/);
+});
+
+test('a node that keeps the quorum of Corosync is not isolated', () => {
+  const quorum = { quorate: true, expectedVotes: 2, totalVotes: 2, quorum: 1, flags: ['2Node'] };
+  // With our agent, /etc/pve stays writable only on the node with the lower id.
+  for (const deciding of ['corosync', 'tree'] as const) {
+    const cluster = { ...facts.cluster, nodes: facts.cluster.nodes.slice(0, 2), quorum, deciding };
+    const { refusals } = plan({ kind: 'isolate', node: 'db2' }, { facts: { ...facts, cluster } });
+    assert.match(refusals.join(' '), /db2 would keep quorum too/);
+  }
+  const device = 'device {\nmodel: net\nnet {\nhost: 10.0.0.9\nalgorithm: lms\n}\n}';
+  const withLms = conf.replace('quorum {', `$&\n${device}`);
+  assert.doesNotMatch(refusalsWith(ISOLATE, { conf: withLms }), /could fence/);
+  assert.match(refusalsWith(ISOLATE, { conf: setValue(withLms, 'quorum', 'wait_for_all', '1') }), /may keep the votes/);
+});
+
+test('a drill is refused when Corosync would not log it', () => {
+  const withLogging = (key: string, value: string) => ({ conf: setValue(conf, 'logging', key, value) });
+  const link = { kind: 'link', link: 0, node: null } as const;
+  assert.match(refusalsWith(POWER, withLogging('to_syslog', 'no')), /could not be measured.*to_syslog: no/);
+  assert.match(refusalsWith(ISOLATE, withLogging('syslog_priority', 'warning')), /could not be measured/);
+  assert.match(refusalsWith(link, withLogging('syslog_priority', 'notice')), /could not be measured/);
+  assert.equal(refusalsWith(ISOLATE, withLogging('syslog_priority', 'notice')), '');
+});
+
+test('without the logs, no drill asks for a power cut', () => {
+  for (const fault of [{ kind: 'link', link: 0, node: null }, ISOLATE, POWER] as const)
+    assert.match(decide([], { hasAllLogs: false }, fault), /^blocked: Waiting for the logs/);
 });
 
 test('the block stays until the workloads run, and the drill passes when the node is back', () => {

@@ -22,7 +22,7 @@ const found = (text: string, dialect: 'corosync3' | 'bundled' = 'bundled'): stri
   diagnose(text, { dialect, hasTree: true })
     .filter(({ severity }) => severity !== 'info')
     .map(({ rule, severity }) => `${severity} ${rule}`)
-    .filter((text) => !text.endsWith('no-crypto'));
+    .filter((text) => !/(no-crypto|transport-not-knet)$/.test(text));
 
 describe('diagnostics about votes', () => {
   test('valid combinations have no diagnostics', () => {

@@ -58,7 +58,12 @@ describe('a file that a service cannot read', () => {
 
   test('each kind of file has its faults, and a correct one has none', () => {
     for (const [path, right, wrong, fault] of [
-      ['jobs.cfg', JOB, `${JOB}storage nas\n`, /^line 4 \("storage nas"\) cannot be parsed, so no job prunes backups$/],
+      [
+        'jobs.cfg',
+        JOB,
+        `${JOB}storage nas\n`,
+        /^line 4 \("storage nas"\) cannot be parsed, so a job may be missing, and no job prunes backups$/,
+      ],
       ['jobs.cfg', JOB, JOB.replace('02:00', '25:00'), /^the job nightly creates no backups: /],
       [
         'jobs.cfg',

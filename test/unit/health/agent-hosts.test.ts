@@ -217,3 +217,10 @@ test('a guest without HA is in the check, and fails it when it runs twice outsid
   assert.deepEqual(check('vm:100\n', '', 'vm:100\n'), ['no', ['vm:100'], ['vm:100 is running twice: on db1 and db3.']]);
   assert.deepEqual(check('', '', '')[2], []);
 });
+
+test('guests in the directory of a former node are a finding', () => {
+  const guests = [{ node: 'old', guests: 2 }];
+  const hosts = [1, 2, 3].map((id) => hostOf(id, {}, { ...reportOf(id), guests }));
+  const { findings } = clusterView('payroll', 'payroll', hosts, [], null, 1000) ?? assert.fail();
+  assert.match(findings.map(({ lead }) => lead).join(), /Guests are left in \/etc\/pve\/nodes\/old, /);
+});

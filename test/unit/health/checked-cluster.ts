@@ -104,3 +104,26 @@ export const examineAll = (more: (id: number) => Answers, members = listed(), ha
   });
 
 export const ids = ({ findings }: Checkup): string[] => findings.map(({ id, severity }) => `${severity} ${id}`);
+
+const listIds = (length: number): number[] => Array.from({ length }, (_, index) => 100 + index);
+
+/** The answers of a node of Proxmox VE with these files, and this number of HA resources. */
+export const proxmox =
+  ({ storage = '', ceph = '', datacenter = '', resources = 0 }, more: Answers = {}) =>
+  (): Answers => ({
+    running: 'corosync\npmxcfs\nwatchdog-mux\n',
+    'tree-mount': '/dev/fuse /etc/pve fuse',
+    'tree-conf': CONF,
+    'ha-node': resources > 0 ? 'watchdog armed\nlrm running' : 'watchdog closed',
+    'ha-files': listIds(resources)
+      .map((id) => `ha/resources.cfg:vm: ${id}\n`)
+      .join(''),
+    'ha-manager': JSON.stringify({
+      timestamp: NOW_MS / 1000,
+      service_status: Object.fromEntries(
+        listIds(resources).map((id) => [`vm:${id}`, { node: 'db1', state: 'started', running: 1 }]),
+      ),
+    }),
+    tree: ['2\n', storage, ceph, datacenter].join('\f'),
+    ...more,
+  });

@@ -17,29 +17,7 @@ import { questionsFor } from '../../../agent/core/read-host/full-check/questions
 import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
 import { partition } from '../adopted/recorded-cluster.ts';
-import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';
-
-const listIds = (length: number): number[] => Array.from({ length }, (_, index) => 100 + index);
-
-const proxmox =
-  ({ storage = '', ceph = '', datacenter = '', resources = 0 }, more: Answers = {}) =>
-  (): Answers => ({
-    running: 'corosync\npmxcfs\nwatchdog-mux\n',
-    'tree-mount': '/dev/fuse /etc/pve fuse',
-    'tree-conf': CONF,
-    'ha-node': resources > 0 ? 'watchdog armed\nlrm running' : 'watchdog closed',
-    'ha-files': listIds(resources)
-      .map((id) => `ha/resources.cfg:vm: ${id}\n`)
-      .join(''),
-    'ha-manager': JSON.stringify({
-      timestamp: NOW_MS / 1000,
-      service_status: Object.fromEntries(
-        listIds(resources).map((id) => [`vm:${id}`, { node: 'db1', state: 'started', running: 1 }]),
-      ),
-    }),
-    tree: ['2\n', storage, ceph, datacenter].join('\f'),
-    ...more,
-  });
+import { checked, CMAP, CONF, ids, listed, NOW_MS, proxmox, recorded, STATS } from './checked-cluster.ts';
 
 test('a healthy cluster has notes only, also Proxmox VE with HA and one card for the ring and the guests', () => {
   assert.deepEqual(
@@ -218,6 +196,7 @@ test('a pause is a warning for a day, retransmits while they last, and a disk be
     foundIn(withFree(0), 'disk-full', 'warning'),
     /^On db2, the disk that holds \/var\/lib\/corosync is full/,
   );
+  assert.doesNotMatch(JSON.stringify(withFree(0).findings), /nearly full/);
   assert.match(foundIn(withFree(20_000), 'disk-low', 'warning'), /78 of 3906 MiB/);
   assert.equal(withFree(100_000).verdict, 'healthy');
 });

@@ -5,6 +5,7 @@ import { rateMembership } from '../../../agent/core/health/checks/membership.ts'
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import type { ClusterFacts } from '../../../agent/core/health/cluster/facts.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
+import { gatherEvidence } from '../../../agent/core/health/forecast/pacemaker-evidence.ts';
 import { forecastGuests } from '../../../agent/core/health/forecast/guests.ts';
 import { drainOf, forecastMembership, shutdownOf, type Loss } from '../../../agent/core/health/forecast/membership.ts';
 import { absent, known, unreadable, type Observation } from '../../../agent/core/health/observation/observation.ts';
@@ -74,6 +75,24 @@ test('shutdown-lock keeps the resources of a node that shuts down, unless it is 
   const transition = { ...(forecast?.losses['db1'] ?? assert.fail()), fenced: [] };
   const fateOf = (loss: Loss) => forecastLoss(scene, loss, { status, transition }).resources[0]?.fate;
   assert.deepEqual([shutdownOf([1]), drainOf([1]), { nodeIds: [1] }].map(fateOf), ['stops', 'moves', 'moves']);
+});
+
+test('a node in transient maintenance is fenced only while fencing is enabled, by either name of that property', () => {
+  const attribute =
+    '<instance_attributes id="s"><nvpair id="m" name="maintenance" value="true"/></instance_attributes>';
+  const status = `<status><node_state id="1" uname="db1"><transient_attributes id="1">${attribute}</transient_attributes></node_state></status>`;
+  const listFenced = (properties: Readonly<Record<string, boolean>>) => {
+    const pairs = Object.entries(properties).map(
+      ([name, value]) => `<nvpair id="${name}" name="${name}" value="${value}"/>`,
+    );
+    const cib = `<cib crm_feature_set="3.20.5"><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">${pairs.join('')}</cluster_property_set></crm_config></configuration>${status}</cib>`;
+    const { pacemaker } = describeScene(assessAnswers({ monitor: formatMonitor([POWER, WEB]), cib }).facts);
+    return gatherEvidence(pacemaker).inTransientMaintenance;
+  };
+  assert.deepEqual(listFenced({}), ['db1']);
+  assert.deepEqual(listFenced({ 'stonith-enabled': false }), []);
+  assert.deepEqual(listFenced({ 'fencing-enabled': false }), []);
+  assert.deepEqual(listFenced({ 'stonith-enabled': false, 'fencing-enabled': true }), ['db1']);
 });
 
 test('an unmanaged resource blocks the stop of one that it is ordered after', () => {

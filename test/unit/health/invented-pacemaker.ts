@@ -19,7 +19,7 @@ export function formatCib(resources: readonly Invented[], properties: Readonly<R
   const primitives = resources.map(({ agent, id, parameters }) => {
     const [standard, ...rest] = agent.split(':');
     const provider = rest.length > 1 ? ` provider="${rest[0]}"` : '';
-    return `<primitive id="${id}" class="${standard}"${provider} type="${rest.at(-1)}"><instance_attributes>${formatPairs(parameters)}</instance_attributes></primitive>`;
+    return `<primitive id="${id}" class="${standard}"${provider} type="${rest.at(-1)}"><instance_attributes>${formatPairs(parameters)}</instance_attributes><operations><op name="monitor" interval="10s"/></operations></primitive>`;
   });
   return `<cib><configuration><crm_config><cluster_property_set>${formatPairs(properties)}</cluster_property_set></crm_config><resources>${primitives.join('')}</resources></configuration><status/></cib>`;
 }

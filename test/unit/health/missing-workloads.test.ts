@@ -15,6 +15,7 @@ import type { OperationKind, OperationView } from '../../../electron/host/api.ts
 import { checkWorkloads } from '../../../electron/host/drivers/check-workloads.ts';
 import { readBootGuests } from '../../../electron/host/drivers/proxmox/boot-guests.ts';
 import { Operations } from '../../../electron/host/operations.ts';
+import { partition } from '../adopted/recorded-cluster.ts';
 import { SimulatedCluster } from '../repair/simulated-cluster.ts';
 import { haFiles, manager, on, read, type Scene } from './proxmox-scenes.ts';
 
@@ -72,10 +73,21 @@ describe('the missing workloads', () => {
     assert.equal(report(withoutHaGuest({ state: 'stopped' }, { 'ha-files': haFiles({}, 'stopped') })), 'complete');
   });
 
-  test('are awaited by other operations than a repair only if they ran before', () => {
-    const now = withoutHaGuest({ state: 'started' });
-    assert.match(report(now, { before: now, restores: false }), /^ends: vm:100/);
-    assert.match(report(now, { before: onProxmox(), restores: false }), /^waits: vm:100/);
+  test('of other operations than a repair are only those that were better off before', () => {
+    const starting = withoutHaGuest({ state: 'started' });
+    const failed = withoutHaGuest({ state: 'error' });
+    for (const now of [starting, failed, onPacemaker({ unfenced: ['n3'] }), onPacemaker({ dc: null })])
+      assert.equal(report(now, { before: now, restores: false }), 'complete');
+    assert.match(report(starting, { before: onProxmox(), restores: false }), /^waits: vm:100/);
+    assert.match(report(failed, { before: starting, restores: false }), /^ends: vm:100 should be running/);
+    assert.match(report(failed, { before: failed, restores: true }), /^ends: vm:100 should be running/);
+  });
+
+  test('include a guest that HA ignores, if it ran before', () => {
+    const ignoring = (more = {}): Assessment => onProxmox(() => ({ 'ha-files': haFiles({}, 'ignored'), ...more }));
+    const now = ignoring({ guests: '' });
+    assert.match(report(now, { before: ignoring(), restores: false }), /^ends: vm:100 .* run "qm start 100" on db1/);
+    assert.equal(report(now, { before: now, restores: false }), 'complete');
   });
 
   test('include a guest without HA that ran before, on the node that has it now', () => {
@@ -84,26 +96,50 @@ describe('the missing workloads', () => {
       report(onProxmox(), { before, guests, restores: false });
     assert.match(after(null), /^ends: ct:101 should be running.*run "pct start 101" on db2\.$/);
     assert.match(after([{ id: 'ct:101', node: 'db3' }]), /run "pct start 101" on db3\.$/);
-    assert.equal(after([{ id: 'ct:101', node: 'removed' }]), 'complete');
+    assert.match(after([{ id: 'ct:101', node: 'old' }]), /Run "mv \S+old\/lxc\/101.conf \S+db2\/lxc\/101.conf", and/);
     assert.equal(report(onProxmox(on('db3', { guests: 'ct:101' })), { before }), 'complete');
   });
 
-  test('of a repair include a guest with onboot, unless a task has stopped it since the boot', () => {
+  describe('of a repair, for a guest with onboot', () => {
+    const WAITING = 'job 77 pve-guests.service start running\n';
     const task = (time: string, type: string, status = 'OK'): string =>
       `UPID:db2:00000A01:00000B02:${time}:${type}:102:root@pam: ${time} ${status}\n`;
-    const after = (lines: string, options = ' onboot:', restores = true): string => {
-      const printed = `btime ${0x60000000}\n${lines}\nguest db2/qemu-server/102.conf${options}`;
-      return report(onProxmox(), { guests: readBootGuests(new Map([['db2', printed]])), restores });
-    };
-    assert.match(after(''), /^ends: vm:102 should be running.*start at boot\. To start it, run "qm start 102" on db2/);
-    assert.match(after('job 77 pve-guests.service start running\n'), /^waits: .*db2 is still starting its guests/);
-    assert.match(after(task('5FFFFFF0', 'qmshutdown')), /^ends: vm:102/);
-    assert.match(after(task('60000010', 'qmstart', 'no such volume')), /Its start failed: no such volume\./);
-    assert.equal(after(task('60000010', 'qmstart') + task('60000020', 'qmshutdown')), 'complete');
-    assert.deepEqual(
-      [after('', ''), after('', ' onboot: template:'), after('', ' onboot:', false)],
-      Array(3).fill('complete'),
-    );
+    const FAILED = task('60000010', 'qmstart', 'no such volume');
+    const list = (lines: string, options = ' onboot:', node = 'db2'): ConfiguredGuest[] =>
+      readBootGuests(new Map([[node, `btime ${0x60000000}\n${lines}\nguest ${node}/qemu-server/102.conf${options}`]]));
+    const after = (earlier: string, lines: string, scene: Partial<WorkloadScene> = {}, now = onProxmox()): string =>
+      report(now, { before: onProxmox(), guestsBefore: list(earlier), guests: list(lines), ...scene });
+
+    test('omit one that was off before: never started, shut down from inside, or failed earlier', () => {
+      for (const lines of ['', task('60000010', 'qmstart'), task('5FFFFFF0', 'qmshutdown'), FAILED])
+        assert.equal(after(lines, lines), 'complete', lines);
+    });
+
+    test('omit one on a node that was down before and still is', () => {
+      const hosts = read(() => ({ quorum: partition([1, 3]) })).map(({ observation }, index) => ({
+        id: `${index}`,
+        isLive: index !== 1,
+        observation,
+      }));
+      const now = assessCluster({ hosts }) ?? assert.fail();
+      assert.equal(after('', '', { before: now }, now), 'complete');
+    });
+
+    test('include one whose start was waiting for the repair', () => {
+      assert.match(after(WAITING, WAITING), /^waits: .*db2 is still starting its guests/);
+      assert.match(after(WAITING, ''), /^ends: vm:102 should.*start at boot\. To start it, run "qm start 102" on db2/);
+      assert.match(after('', FAILED), /Its start failed: no such volume\./);
+      assert.equal(after(WAITING, task('60000010', 'qmstart') + task('60000020', 'qmshutdown')), 'complete');
+      assert.equal(after(WAITING, '', { restores: false }), 'complete');
+      for (const options of ['', ' onboot: template:'])
+        assert.equal(after(WAITING, '', { guests: list('', options) }), 'complete');
+    });
+
+    test('include one whose node has booted meanwhile', () => {
+      const readings = read(on('db2', { now: '1700000000\n40 3' }), [], 60_000);
+      const hosts = readings.map(({ observation }, index) => ({ id: `${index}`, isLive: true, observation }));
+      assert.match(after('', '', {}, assessCluster({ hosts }) ?? assert.fail()), /^ends: vm:102 should be running/);
+    });
   });
 });
 

@@ -192,3 +192,13 @@ test('the recorded device that refuses the login fences no node', () => {
     new Set(['missing']),
   );
 });
+
+test('a fence device that is disabled is named', () => {
+  const resources = [
+    { id: 'power', agent: 'stonith:fence_ipmilan', node: null },
+    { id: 'web', agent: 'ocf:heartbeat:apache' },
+  ];
+  const monitor = formatMonitor(resources).replace('id="power"', 'id="power" target_role="Stopped"');
+  const faults = listFaults(assessAnswers({ monitor, cib: formatCib(resources) }));
+  assert.match(faults.join(), /cannot fence db1, db2 and db3, .* The fence device power is disabled\./);
+});

@@ -18,6 +18,9 @@ import { read } from './proxmox-scenes.ts';
 
 const NOW_S = 1_700_000_000;
 
+/** The answer about the clock of a node that booted this long ago. */
+const bootedAgo = (ageS: number) => said(`${NOW_S}\n${ageS} 3\n`);
+
 function see(readings: readonly HostReading[], acknowledged: readonly Acknowledgement[] = []): ClusterState {
   const reports = readings.map((reading, index) => reportOf(`db${index + 1}`, reading));
   return clusterView('payroll', 'payroll', reports, [], null, 0, { acknowledged }) ?? assert.fail();
@@ -36,7 +39,11 @@ describe('on Pacemaker', () => {
         return `<fence_event action="reboot" ${attributes} completed="${time}"/>`;
       });
       const history = `<fence_history>${events.join('')}</fence_history></pacemaker-result>`;
-      return facts(name, { ...answers, monitor: said(monitor.replace('</pacemaker-result>', history)) });
+      return facts(name, {
+        ...answers,
+        now: bootedAgo(30),
+        monitor: said(monitor.replace('</pacemaker-result>', history)),
+      });
     });
   }
 
@@ -44,7 +51,7 @@ describe('on Pacemaker', () => {
     const cluster = see(readHistory([100, 140, 175]));
     const { checks, isSound, label, level } = cluster.health;
     assert.deepEqual([level, label, isSound], ['notice', 'db2 was fenced', true]);
-    assert.equal(findWarning(cluster)?.message, 'db2 was fenced 3 times, most recently at 2023-11-14 22:11:40 UTC.');
+    assert.equal(findWarning(cluster)?.lead, 'db2 was fenced 3 times, most recently at 2023-11-14 22:11:40 UTC.');
     assert.ok(checks.every(({ answer }) => answer !== 'no'));
     assert.deepEqual(faultsOfCheckup({ findings: cluster.findings, silent: [] }), []);
   });
@@ -53,7 +60,7 @@ describe('on Pacemaker', () => {
     const acknowledged = listAcknowledgements(findWarning(see(readHistory([100]))) ?? assert.fail());
     assert.equal(see(readHistory([100]), acknowledged).health.label, 'Partly verified');
     const again = findWarning(see(readHistory([60, 100]), acknowledged));
-    assert.equal(again?.message, 'db2 was fenced at 2023-11-14 22:12:20 UTC.');
+    assert.equal(again?.lead, 'db2 was fenced at 2023-11-14 22:12:20 UTC.');
   });
 
   test('an old, a failed and a manually confirmed fencing raise none, nor does that of a removed node', () => {
@@ -71,11 +78,13 @@ describe('on Pacemaker', () => {
     const line = (ageS: number, target: string, by = 'db1'): string =>
       `${NOW_S - ageS}.221927 db pacemaker-fenced[297]:  notice: Operation 'reboot' targeting ${target} by ${by} for pacemaker-controld.304@db1: OK (complete)`;
     const readJournals = (logs: Readonly<Record<string, string[]>>): HostReading[] =>
-      NAMES.map((name) => facts(name, { ...pacemaker(), 'fencing-log': said(logs[name]?.join('\n') ?? '') }));
+      NAMES.map((name) =>
+        facts(name, { ...pacemaker(), now: bootedAgo(30), 'fencing-log': said(logs[name]?.join('\n') ?? '') }),
+      );
 
     test('the journal keeps the warning, and an earlier acknowledgement still holds', () => {
       const readings = readJournals({ db1: [line(100, 'db2')], db3: [line(80, 'db2')] });
-      assert.equal(findWarning(see(readings))?.message, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
+      assert.equal(findWarning(see(readings))?.lead, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
       const acknowledged = listAcknowledgements(findWarning(see(readHistory([100]))) ?? assert.fail());
       assert.equal(findWarning(see(readings, acknowledged)), undefined);
     });
@@ -90,7 +99,7 @@ describe('on Pacemaker', () => {
 
     test('the time is that of the last fencing, whichever journal has it', () => {
       const readings = readJournals({ db1: [line(600, 'db2')], db3: [line(100, 'db2')] });
-      assert.equal(findWarning(see(readings))?.message, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
+      assert.equal(findWarning(see(readings))?.lead, 'db2 was fenced at 2023-11-14 22:11:40 UTC.');
     });
 
     test('a manual confirmation and a removed node raise none', () => {
@@ -111,7 +120,8 @@ describe('on Proxmox VE', () => {
   /** `own`: the lines of db2, and `manager` those of db1. */
   function describeLog(own: readonly string[], manager: readonly string[] = [], beginS = 0): string | undefined {
     const logs: Record<string, string[]> = { db1: ['begin 0', ...manager], db2: [`begin ${beginS}`, ...own] };
-    return findWarning(see(read((name) => ({ 'reset-log': logs[name]?.join('\n') ?? 'begin 0' }))))?.message;
+    return findWarning(see(read((name) => ({ now: bootedAgo(560), 'reset-log': logs[name]?.join('\n') ?? 'begin 0' }))))
+      ?.lead;
   }
 
   test('a reset counts once, also if the manager has fenced the node afterwards', () => {
@@ -157,8 +167,7 @@ test('an acknowledged pause is a note, until the engine pauses again', () => {
 test('acknowledgements survive a restart, apply to one cluster, and replace a damaged file', (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-acknowledged-'));
   context.after(() => rmSync(folder, { recursive: true, force: true }));
-  const warnings: string[] = [];
-  const open = () => new Acknowledgements(folder, (warning) => warnings.push(warning));
+  const open = () => new Acknowledgements(folder);
   const event = { fault: 'node-fenced', node: 'db2', atMs: 1000 };
   const first = open();
   const second = open();
@@ -169,10 +178,10 @@ test('acknowledgements survive a restart, apply to one cluster, and replace a da
     [1, 1, 0],
   );
   open().add('web', [event], Date.now() + 15 * 86_400_000);
-  assert.deepEqual([open().of('payroll'), warnings], [[], []]);
+  assert.deepEqual([open().of('payroll'), readdirSync(folder)], [[], ['acknowledged.json']]);
 
   writeFileSync(join(folder, 'acknowledged.json'), '{');
   open().add('payroll', [event]);
-  assert.match(warnings[0] ?? '', /cannot be read/);
-  assert.deepEqual([open().of('payroll').length, readdirSync(folder)], [1, ['acknowledged.json']]);
+  assert.equal(open().of('payroll').length, 1);
+  assert.match(readdirSync(folder).join(), /acknowledged\.json\.damaged-/);
 });

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { predictGuests } from '../../../agent/core/health/forecast/proxmox.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
 import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
+import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { QUESTIONS, type Change } from '../../../agent/core/read-host/observation/questions.ts';
 import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
@@ -224,6 +225,9 @@ describe('an HA guest', () => {
     };
     const after = (state: string, rules = ''): string => answerOf(assessIn(state, rules), 'workloads', 'vm:100');
     assert.match(after('fence'), /^no vm:100 should be running, but is down\. It is waiting for the fencing of db1/);
+    const listCauses = (state: string): string[] => listProblems(assessIn(state)).map(({ cause }) => cause);
+    assert.ok(listCauses('fence').includes('db1 is not fenced yet.'));
+    assert.ok(listCauses('recovery').includes('HA is recovering vm:100.'));
     assert.match(after('recovery', PINNED), /db1 is fenced, and the HA rules allow none of the online nodes/);
     for (const rules of ['', PINNED]) {
       const { headline } = assessIn('recovery', rules).health;

@@ -33,6 +33,7 @@ export function readEffects(printed: string, { isQuorate, isShutdown, lost }: No
       inTransientMaintenance: [],
       checkFencing: () => null,
       checkTarget: () => null,
+      isStartTested: () => true,
     },
   );
   return resources.map(toEffect);

@@ -112,7 +112,8 @@ test('a port that the switches block is rolled back, with HA disarmed meanwhile'
   const request = await plan((text) =>
     text.replace(/ *interface \{[^}]*\}\n/g, '').replace('totem {\n', `$&${blockLink(0)}${blockLink(1)}`),
   );
-  const ended = finish(api.applyConf(cluster().id, request));
+  assert.match((await finish(api.applyConf(cluster().id, request))) ?? '', /would lose quorum.*6000.*6001/);
+  const ended = finish(api.applyConf(cluster().id, { ...request, allowQuorumLoss: true }));
   await waitFor('quorum is lost', () => listOnline().length === 1);
   await skip(30);
   assert.match((await ended) ?? '', /rolled back/);

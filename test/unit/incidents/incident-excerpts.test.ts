@@ -19,6 +19,39 @@ const pasted = (...lines: readonly string[]): Record<string, string> => ({
   'ash.log': lines.map((line, at) => `2026-03-10T04:00:${String(at).padStart(2, '0')}+00:00 ash ${line}\n`).join(''),
 });
 
+test('an upgrade to Corosync 3.2 is named as the cause, unless the build has the old features', async () => {
+  const start = (features: string): string[] => [
+    '[MAIN  ] Corosync Cluster Engine 3.2.0 starting up',
+    `[MAIN  ] Corosync built-in features: systemd ${features} pie relro bindnow`,
+  ];
+  const NEW = start('enforce_encryption without_udpu');
+  const NO_KEY = '[MAIN  ] Could not open /etc/corosync/authkey: No such file or directory';
+  const UNREADABLE = Array.from(
+    { length: 12 },
+    () => '[KNET  ] rx: Unable to decrypt packet from 10.0.0.2:5405 sock 19',
+  );
+  const explain = async (...lines: string[]): Promise<string> => {
+    const { incidents } = await explained(pasted(...lines.map((line) => `corosync[1]: ${line}`)));
+    assert.equal(incidents.length, 1, lines.join());
+    return `${incidents[0]?.summary} ${incidents[0]?.remedy}`;
+  };
+  for (const lines of [
+    ['[MAIN  ] Invalid transport type. Should be knet'],
+    ['[MAIN  ] corosync is compiled to require enabled encryption'],
+    ['parser error: /etc/corosync/corosync.conf:5: Invalid cipher type. Should be aes256, aes192 or aes128'],
+    ['parser error: /etc/corosync/corosync.conf:6: Invalid hash type. Should be md5, sha1, sha256, sha384 or sha512'],
+    [...NEW, NO_KEY],
+    [...NEW, ...UNREADABLE],
+  ])
+    assert.match(await explain(...lines), /Corosync 3\.2.*Install the previous Corosync package/);
+  for (const lines of [
+    ['[MAIN  ] Invalid transport type. Should be udpu, udp or knet'],
+    [...start('unencrypted udpu'), NO_KEY],
+    ['[MAIN  ] Corosync Cluster Engine 3.1.10 starting up', ...UNREADABLE],
+  ])
+    assert.doesNotMatch(await explain(...lines), /3\.2/);
+});
+
 test('a dropped start, a refused address and a name that does not resolve each get their remedy', async () => {
   // The messages of systemd's src/core/transaction.c and Corosync's exec/totemconfig.c.
   for (const [line, remedy] of Object.entries({

@@ -38,8 +38,7 @@ describe('the settings of the app, format 2', () => {
   const directory = copied('settings-2');
 
   test('have the hosts, the marks and the standby', () => {
-    const { hosts, marks, maintenance, warning } = loadSettings(directory);
-    assert.equal(warning, null);
+    const { hosts, marks, maintenance } = loadSettings(directory);
     assert.deepEqual(
       hosts.map(({ id, host }) => [id, host.name, host.address, host.port, host.user, host.identityFile, host.jump]),
       [

@@ -64,3 +64,9 @@ test('a deadline runs only while nothing makes progress', async () => {
   };
   assert.equal(await waited(waitFor, paused), 'found');
 });
+
+test('a deadline that has already passed ends the wait without a warning of Node.js', async (t) => {
+  const emitWarning = t.mock.method(process, 'emitWarning');
+  assert.equal(await until(() => false, -500), false);
+  assert.equal(emitWarning.mock.callCount(), 0);
+});

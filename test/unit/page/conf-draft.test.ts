@@ -10,7 +10,13 @@ import { configVersionOf, newConf, setConfigVersion, setValue } from '../../../a
 import type { EndedApply, OpenedConf } from '../../../electron/host/api.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { openDraft, type ConfDraft } from '../../../renderer/configuration/draft.ts';
-import { announced, overtakenOf, viewOf, type EditView } from '../../../renderer/configuration/edit-state.ts';
+import {
+  announced,
+  findUndoable,
+  overtakenOf,
+  viewOf,
+  type EditView,
+} from '../../../renderer/configuration/edit-state.ts';
 import { CONF_DRAFTS, openDrafts, type Drafts, type Stored } from '../../../renderer/drafts/drafts.ts';
 
 const BASE = newConf({
@@ -282,6 +288,29 @@ test('a key that the cluster has changed too is a conflict until the user choose
   assert.equal(window.view.origin, world.file);
 });
 
+for (const event of [
+  { kind: 'replaced', action: 'restore', text: BASE },
+  { kind: 'discarded' },
+  { kind: 'merged', winner: 'theirs' },
+  { kind: 'typed', text: BASE },
+] as const)
+  test(`an edit of an older file comes back by Undo after the event "${event.kind}"`, async () => {
+    const world = new World();
+    const window = world.open();
+    await world.rest();
+    window.type(set('token', 2000));
+    await world.changeElsewhere(set('token', 6000));
+    window.draft.send(event);
+    assert.equal(window.view.text, event.kind === 'replaced' ? BASE : world.file);
+    assert.deepEqual([window.view.origin, window.view.isOvertaken], [world.file, false]);
+    const result = window.view.text;
+    window.type(set('join', 60));
+    assert.equal(findUndoable(window.draft.state.value), null, 'an undo would cost the newer edit');
+    window.type(() => result);
+    window.draft.send({ kind: 'undone' });
+    assert.deepEqual([window.view.text, window.view.isOvertaken], [set('token', 2000)(BASE), true]);
+  });
+
 test('a second window shows the edit of the first, and that it was discarded', async () => {
   const world = new World();
   const first = world.open();
@@ -339,6 +368,26 @@ async function play(seed: number, seen: Set<string>): Promise<void> {
       for (const note of notesIn(kind === 'discarded' ? view.text : view.offered?.text)) owed.delete(note);
       draft.send({ kind });
     });
+  const takeAwayAndUndo = byUser((window) => {
+    const { isChanged, isOvertaken, offered, origin, text } = window.view;
+    const event = pick([
+      { kind: 'discarded' },
+      { kind: 'earlier-deleted' },
+      { kind: 'merged', winner: pick(['ours', 'theirs'] as const) },
+      { kind: 'replaced', action: 'restore', text: pick([BASE, origin, world.file]) },
+    ] as const);
+    const hasDraft = event.kind === 'earlier-deleted' ? offered !== null : isChanged;
+    if (!hasDraft) return;
+    const { losses } = window.draft.state.value;
+    window.draft.send(event);
+    if (window.draft.state.value.losses !== losses) window.draft.send({ kind: 'undone' });
+    seen.add(`undone ${event.kind}`);
+    const now = window.view;
+    assert.deepEqual(
+      [now.text, now.origin, now.isOvertaken, now.offered?.text],
+      [text, origin, isOvertaken, offered?.text],
+    );
+  });
   const type = byUser((window) => {
     window.type(edit('my'));
     owed.add(`# my ${notes}.`);
@@ -406,6 +455,8 @@ async function play(seed: number, seen: Set<string>): Promise<void> {
     type,
     merge,
     merge,
+    takeAwayAndUndo,
+    takeAwayAndUndo,
     goOn,
     goOn,
     goOn,
@@ -439,5 +490,13 @@ test('in any order of events the base is the cluster’s file, no edit is lost, 
     await play(seed, seen).catch((cause: unknown) => {
       throw new Error(`seed ${seed} fails`, { cause });
     });
-  assert.deepEqual([...seen].sort(), ['confirmed', 'conflict', 'offered', 'overtaken', 'refused', 'reverted']);
+  assert.deepEqual([...seen].sort(), [
+    'confirmed',
+    'conflict',
+    'offered',
+    'overtaken',
+    'refused',
+    'reverted',
+    ...['discarded', 'earlier-deleted', 'merged', 'replaced'].map((kind) => `undone ${kind}`),
+  ]);
 });

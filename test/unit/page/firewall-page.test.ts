@@ -6,6 +6,7 @@ import { planFirewall } from '../../../agent/core/firewall/rules/plan.ts';
 import { reached } from '../../../agent/core/firewall/rules/reaches.ts';
 import {
   addRule,
+  findFieldError,
   firstFile,
   removeLine,
   ruleLine,
@@ -61,6 +62,16 @@ describe('the file', () => {
     assert.equal(addRule(CLUSTER, rule).split('\n')[7], rule);
     assert.equal(addRule('', rule), `[RULES]\n${rule}\n`);
     assert.equal(addRule('[OPTIONS]\r\nenable: 1\r\n', rule), `[OPTIONS]\r\nenable: 1\r\n\r\n[RULES]\r\n${rule}\r\n`);
+  });
+
+  test('values with a blank between them are refused, and never joined', () => {
+    const rule = { action: 'ACCEPT', direction: 'IN', service: 'tcp', ports: ' 22 , 80 ', peer: '' } as const;
+    assert.deepEqual([findFieldError(rule), ruleLine(rule)], [null, 'IN ACCEPT -p tcp -dport 22,80']);
+    for (const ports of ['22 80', '10 000', '22\u00a080', '22 -log info', '22#80', ' '])
+      assert.match(findFieldError({ ...rule, ports }) ?? '', /separated by commas/, ports);
+    for (const peer of ['10.0.0.1 10.0.0.2', '10.0.0.1 0', 'fd00::1 2', '10.0.0.1#2'])
+      assert.match(findFieldError({ ...rule, peer }) ?? '', /separated by commas/, peer);
+    assert.match(ruleLine({ ...rule, ports: '22 80' }), /-dport 22 80$/);
   });
 
   test('rules are moved, switched off and on, and removed, and options are set', () => {

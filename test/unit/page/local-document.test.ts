@@ -31,6 +31,24 @@ function save(document: LocalDocument): LocalDocument {
   return step(document, { kind: 'saved', typed: document.text, written, to: { file, digest: written.text } });
 }
 
+test('a discard can be undone, with the notice of a change on disk, until the next edit or save', async () => {
+  const action = fc.tuple(fc.constantFrom('type', 'save', 'disk'), fc.nat(3));
+  await fc.assert(
+    fc.property(fc.array(action, { maxLength: 6 }), (actions) => {
+      const act = { type, disk: findOnDisk, save };
+      const earlier = actions.reduce((document, [kind, token]) => act[kind](document, conf(token)), open(conf(0)));
+      const edited = type(earlier, conf(9000));
+      const discarded = step(edited, { kind: 'discarded' });
+      const undo = (document: LocalDocument): LocalDocument => step(document, { kind: 'discard-undone' });
+      assert.notEqual(discarded.text, edited.text);
+      assert.deepEqual(undo(discarded), { ...edited, highestVersion: discarded.highestVersion });
+      assert.equal(undo(type(discarded, conf(8000))).text, conf(8000));
+      assert.doesNotMatch(undo(save(discarded)).text + JSON.stringify(draftOf(discarded)), /9000/);
+    }),
+    { seed: 1 },
+  );
+});
+
 describe('config_version', () => {
   test('rises with each saved change, also after Undo, and stays without a change', () => {
     const first = save(type(open(conf(1000)), conf(2000)));

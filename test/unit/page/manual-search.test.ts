@@ -28,6 +28,7 @@ const QUERIES: Readonly<Record<string, string>> = {
   'move-network': `separate cluster network; move corosync to a dedicated nic; corosync on its own vlan`,
   'token-timeout': `token timeout; increase totem token; token has not been received; a processor failed, forming new configuration
     edit corosync.conf safely; nodes reboot during backup`,
+  'encrypted-knet': `udpu to knet; enable corosync encryption; upgrade to corosync 3.2; Invalid transport type`,
   'design-file': `validate corosync.conf; corosync.conf example; check config syntax`,
   connect: `connect to my proxmox cluster; getting started; manage existing pacemaker cluster`,
 };

@@ -120,12 +120,18 @@ describe('the plan of a test without the agent', () => {
       closed: Promise.resolve(''),
     };
     const nodes = [1, 2].map((nodeId) => ({ nodeId, link: { ssh } }));
-    assert.deepEqual(await testChangedLinks(createConf(3), createConf(2, 'knet_link_priority: 5'), nodes), []);
+    const members = nodes.map(({ nodeId }) => ({ nodeId, name: null, votes: 1, state: 'member' as const }));
+    const quorum = { quorate: true, expectedVotes: 2, totalVotes: 2, quorum: 2, flags: [] };
+    const cluster = {
+      ring: { members, quorum, localNode: 1 },
+      reader: { dialect: 'corosync3', hasTree: false },
+    } as const;
+    const testLinks = (running: string, conf: string) => testChangedLinks({ ...cluster, running, conf }, nodes);
+    assert.deepEqual(await testLinks(createConf(3), createConf(2, 'knet_link_priority: 5')), { warnings: [] });
     assert.equal(commands.length, 0);
-    assert.match(
-      String(await testChangedLinks(createConf(2), createConf(2, 'mcastport: 6000'), nodes)),
-      /could not be tested/,
-    );
+    const { quorumLoss, warnings } = await testLinks(createConf(2), createConf(2, 'mcastport: 6000'));
+    assert.match(String(warnings), /could not be tested/);
+    assert.equal(quorumLoss, undefined);
     assert.equal(commands.length, 2);
   });
 });

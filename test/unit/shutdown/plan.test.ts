@@ -7,9 +7,10 @@ import { test } from 'node:test';
 import { readPacemakerStatus } from '../../../agent/core/pacemaker/status.ts';
 import { err, ok } from '../../../agent/core/result.ts';
 import { planFrom, type ShutdownFacts } from '../../../electron/host/drivers/shutdown/plan.ts';
-import { describeProgress, findEnd, readReport } from '../../../electron/host/drivers/shutdown/progress.ts';
-import { ShutdownRecords, type ShutdownRecord } from '../../../electron/host/drivers/shutdown/records.ts';
-import { factsOf, guestOf, nodeOf } from './facts.ts';
+import { describeProgress } from '../../../electron/host/drivers/shutdown/progress.ts';
+import { ShutdownRecords } from '../../../electron/host/drivers/shutdown/records.ts';
+import { findEnd } from '../../../electron/host/drivers/shutdown/reports.ts';
+import { factsOf, nodeOf, recordOf, reportsOf, seenOf } from './facts.ts';
 
 const findRefusal = (facts: Partial<ShutdownFacts>, killAfterS: number | null = null): string =>
   planFrom(factsOf(facts), { killAfterS }).checks.find(({ state }) => state === 'fail')?.detail ?? '';
@@ -41,10 +42,20 @@ test('the plan lists the stop of pcsd before the power-off, only on a Pacemaker 
   assert.deepEqual(pick(listSteps({})), ['all nodes: Power off']);
 });
 
-test('a backup refuses the shutdown, unless it has a time limit', () => {
-  const nodes = [nodeOf(1, { guests: [guestOf(100, null, 'backup')] })];
-  assert.match(findRefusal({ nodes }), /VM 100 is locked \(backup\)/);
-  assert.equal(findRefusal({ nodes }, 60), '');
+test('a backup or a harmless stale lock only warns, and other locks refuse a shutdown without a time limit', () => {
+  const plan = (lock: string, isStale: boolean, killAfterS: number | null = null): string => {
+    const nodes = [nodeOf(1, { locks: [{ sid: 'vm:100', vmid: 100, lock, isStale }] })];
+    const { checks } = planFrom(factsOf({ nodes }), { killAfterS });
+    return checks.map(({ detail, state }) => `${state}: ${detail}`).join();
+  };
+  assert.match(plan('backup', false), /^warn: The backup of VM 100 is stopped/);
+  for (const lock of ['backup', 'snapshot', 'clone', 'migrate'])
+    assert.match(plan(lock, true), /^warn: VM 100 has a stale lock .* the start removes the lock/);
+  assert.match(plan('migrate', false), /^fail: VM 100 is locked by a running task \(migrate\)/);
+  assert.match(plan('migrate', false, 60), /^warn: /);
+  assert.match(plan('rollback', true), /^fail: .* will not start again.*"qm unlock 100" on pve1/);
+  assert.match(plan('rollback', true, 60), /^warn: /);
+  assert.equal(plan('mounted', true), '');
   assert.equal(findRefusal({ disarming: err('HA is disarmed.') }, 60), 'HA is disarmed.');
 });
 
@@ -62,31 +73,17 @@ test('Pacemaker must be able to stop everything', () => {
   assert.match(findRefusal({ kind: 'pacemaker' }), /not running on pve1, pve2 and pve3/);
 });
 
-const RECORD: ShutdownRecord = {
-  id: 'a1',
-  cluster: 'prod',
-  directory: '/var/lib/ringmaster-backups/shutdown',
-  sinceMs: 0,
-  nodes: [1, 2].map((nodeId) => ({
-    name: `pve${nodeId}`,
-    nodeId,
-    hostId: `host${nodeId}`,
-    host: { name: '', address: `pve${nodeId}`, port: 22, user: 'root', identityFile: null },
-    nics: [],
-  })),
-};
-const reportsOf = (...printed: string[]) =>
-  new Map(printed.map((text, index) => [`pve${index + 1}`, readReport(text)]));
+const RECORD = recordOf(2);
 
 test('each wait offers its way on, and a cancellation ends with the first poweroff', () => {
   const listAnswers = (...printed: string[]): string[] =>
-    describeProgress(RECORD, reportsOf(...printed)).answers.map(({ text }) => text);
+    describeProgress(RECORD, seenOf(printed)).answers.map(({ text }) => text);
   assert.deepEqual(listAnswers('stopping guests 100', 'stopping'), ['Power off guest 100', 'Cancel the shutdown']);
   assert.deepEqual(listAnswers('stopping', 'powering-off'), []);
   assert.deepEqual(listAnswers('starting nodes pve2'), ['Start without pve2']);
   assert.deepEqual(listAnswers('starting quorum pve2'), ['Stop waiting and troubleshoot']);
   assert.deepEqual(listAnswers('starting storage nas', 'starting'), ['Start without nas']);
-  assert.ok(describeProgress(RECORD, reportsOf('starting', 'halted')).needsAttention);
+  assert.ok(describeProgress(RECORD, seenOf(['starting', 'halted'])).needsAttention);
 });
 
 test('silence is no end, and the end names failures and silent nodes', () => {
@@ -98,11 +95,19 @@ test('silence is no end, and the end names failures and silent nodes', () => {
   assert.match(end?.failures.join(' ') ?? '', /^pve1: "Start VM 100" failed: no such bridge\. pve2 has not reported/);
 });
 
+test('a kill and a failure before the power-off are named, and only what is missing after the boot is a failure', () => {
+  const before = 'done\nNote: VM 100 was powered off.\nSet noout\nFailed: Set noout\nBooted\nStart VM 100';
+  const describe = (log: string) =>
+    describeProgress({ ...RECORD, end: findEnd(RECORD, reportsOf(log, 'done'), 0) }, seenOf([]));
+  assert.equal(describe(before).needsAttention, false);
+  assert.match(describe(before).detail, /^Everything .* VM 100 was powered off\. pve1: "Set noout" failed\.$/);
+  assert.ok(describe(`${before}\nFailed: Start VM 100`).needsAttention);
+});
+
 test('two apps share the records, and a damaged file is kept', (t) => {
   const home = mkdtempSync(join(tmpdir(), 'ringmaster-shutdowns-'));
   t.after(() => rmSync(home, { recursive: true }));
-  const warnings: string[] = [];
-  const open = () => new ShutdownRecords(home, (message) => warnings.push(message));
+  const open = () => new ShutdownRecords(home);
   const first = open();
   const second = open();
   const other = { ...RECORD, id: 'b2' };
@@ -113,6 +118,6 @@ test('two apps share the records, and a damaged file is kept', (t) => {
     join(home, 'shutdowns.json'),
     JSON.stringify({ version: 1, shutdowns: [{ ...RECORD, directory: 'here' }] }),
   );
-  assert.deepEqual([open().all, warnings.length], [[], 1]);
-  assert.match(readdirSync(home).join(), /shutdowns\.json\.unreadable-/);
+  assert.deepEqual(open().all, []);
+  assert.match(readdirSync(home).join(), /shutdowns\.json\.damaged-/);
 });

@@ -11,9 +11,15 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { askCorosyncUpdate } from '../../../agent/core/may-stop/gates/corosync.ts';
 import { askWork, gateFindings } from '../../../agent/core/may-stop/gates/list.ts';
+import { questionsFor } from '../../../agent/core/read-host/full-check/questions.ts';
 import type { Result } from '../../../agent/core/result.ts';
 import { actByShell } from '../../../agent/core/rolling/scripts.ts';
+import { askOverlapping, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
+import { readPending } from '../../../agent/core/updates/corosync-builds.ts';
+import { APT_SHELL, MANAGER_SHELL, readRefusal } from '../../../agent/core/updates/node-shell.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../../../agent/core/updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../../../agent/core/updates/software.ts';
 import { lastLinesScript, readUpgrade, startScript, stateScript } from '../../../agent/core/updates/upgrade.ts';
@@ -105,6 +111,39 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const before = await node.sh(files + list);
     await node.look();
     assert.equal(await node.sh(list), before);
+  });
+
+  test('a Corosync with which the node would not rejoin stops the update, unless its package has the old features', async () => {
+    const node = labNode([['corosync', '3.1.9-2']]);
+    node.put('bin/pidof', '#!/bin/sh\necho $$');
+    node.put('bin/corosync', `#!/bin/sh\necho "Corosync Cluster Engine, version '3.1.9'"`);
+    await node.sh('chmod +x "$RINGMASTER_ROOT"/bin/*');
+    const shell = (script: string) => node.sh(`PATH=$RINGMASTER_ROOT/bin:$PATH\n${script}`);
+    const obstacleWith = async (transport: string, features: string) => {
+      const nodes = [{ nodeId: 1, name: 'pve1', votes: 1, addresses: [{ link: 0, address: '10.0.0.1' }] }];
+      const secauth = transport === 'knet' ? 'on' : 'off';
+      node.put('etc/corosync/corosync.conf', newConf({ clusterName: 'c', nodes, transport, secauth }));
+      // apt would keep a list that is less than a second older.
+      await node.sh('rm -f "$RINGMASTER_ROOT"/var/lib/apt/lists/*_*');
+      const files = { '/usr/sbin/corosync': `Built-in features: ${features}\n` };
+      await node.offered([{ name: 'corosync', version: '3.2.0-1', files }]);
+      const update = await askCorosyncUpdate({ name: 'pve1', isInRing: true, shell });
+      assert.equal(update?.version, '3.2.0-1');
+      return update.obstacle;
+    };
+    assert.match((await obstacleWith('udpu', 'enforce_encryption without_udpu')) ?? '', /^Corosync 3\.2\.0-1 rejects/);
+    assert.equal(await obstacleWith('udpu', 'unencrypted udpu'), null);
+    const self = { nodeId: 1, name: 'pve1', addresses: [] };
+    const conf = readFileSync(join(node.root, 'etc/corosync/corosync.conf'), 'utf8');
+    const ofHealthCheck = questionsFor({ node: self, members: [self], hasAgent: false, usesCorosync: true, conf });
+    const asked = ofHealthCheck.filter(({ name }) => name === 'pending-corosync');
+    const answer = textOf(readSections(await shell(askOverlapping(asked, '=m=', 6)), '=m='), 'pending-corosync');
+    assert.deepEqual(readPending(answer ?? ''), { version: '3.2.0-1', hasUdpu: true, allowsUnencrypted: true });
+    assert.equal(await obstacleWith('knet', 'enforce_encryption without_udpu'), null);
+    const refusalOf = async (agreed: string) =>
+      readRefusal(await node.sh(`${MANAGER_SHELL}\n${APT_SHELL}\nsimulate | judge '${agreed}'`));
+    assert.match((await refusalOf('- corosync=3.1.9-3')) ?? '', /Corosync 3\.2\.0-1 was not checked/);
+    assert.deepEqual([await refusalOf('- corosync=3.2.0-1'), await refusalOf('-')], [null, null]);
   });
 
   test('an update is refused when it removes a vital package', async () => {

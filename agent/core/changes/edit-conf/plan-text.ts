@@ -42,7 +42,7 @@ export function formatPlan(plan: ApplyPlan): string {
     ...new Set(changes.flatMap(({ advice, effect }) => (effect === 'live' ? (advice ?? []) : []))),
     ...(merged ? ['The file has changed since you opened it. Both changes were merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
-    ...answersAndWarnings(dependents, plan.warnings),
+    ...answersAndWarnings(dependents, [plan.quorumLoss ?? [], plan.warnings].flat()),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -26,6 +26,7 @@ import { pmxcfsVersionOf } from '../../conf/pmxcfs-version.ts';
 import { formatGroup, groupProblems } from '../../conf/problem-groups.ts';
 import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
 import { isAboutReload } from '../../conf/review.ts';
+import { listUpgradeWarnings } from '../../conf/upgrade.ts';
 import type { FailureTimeline } from '../../conf/watchdogs/failure-timeline.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
@@ -83,6 +84,10 @@ export interface ApplyPlan extends WithDependents {
   readonly repeats?: readonly { readonly warning: string; readonly rules: readonly string[] }[];
   /** The present file would not work after a restart. A warning gives the reasons. */
   readonly isRollbackUnsafe?: true;
+  /** The harm that the network test predicts. The apply is refused unless the user wants to test the rollback. */
+  readonly quorumLoss?: string;
+  /** The apply installs a new authkey on all nodes. One of `changes` says why. */
+  readonly createsAuthkey?: true;
   /** The cluster's file has changed since the person opened it, and `text` contains both changes. */
   readonly merged: boolean;
 }
@@ -114,6 +119,7 @@ export interface Known {
   readonly hasTree?: boolean;
   readonly watchdog?: ConfFacts['watchdog'];
   readonly fencing?: ConfFacts['fencing'];
+  readonly builds?: ConfFacts['builds'];
   /** The IDs of the nodes that are off on purpose. The caller checks that they can return. */
   readonly off?: readonly number[];
 }
@@ -155,7 +161,9 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   if (refusal !== null) return err(refusal);
   const method = methodOn(wantedMethod, status);
   // The review's refusals rest on the last reports. The plan has just judged those itself, or asks the nodes next.
-  const findings = review.problems.filter(({ severity }) => severity !== 'error');
+  // The health check already advises on Corosync 3.2, so a plan repeats only what its change adds.
+  const advised = new Set(listUpgradeWarnings(running).map(({ message }) => message));
+  const findings = review.problems.filter(({ message, severity }) => severity !== 'error' && !advised.has(message));
   // The list of changes tells which of them need a restart.
   const ofFindings = groupProblems(
     findings.filter((found) => found.severity === 'warning' && !isAboutReload(found)),
@@ -197,10 +205,20 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   });
 }
 
-function confFactsOf({ fencing, hasTree, off = [], pacemaker = false, proxmox = false, status, watchdog }: Known) {
+function confFactsOf({
+  builds,
+  fencing,
+  hasTree,
+  off = [],
+  pacemaker = false,
+  proxmox = false,
+  status,
+  watchdog,
+}: Known) {
   const dialect = dialectOfEngine(status.engine);
   return {
     dialect,
+    builds,
     hasTree: !proxmox && hasTree !== false,
     pacemaker,
     proxmox,

@@ -3,13 +3,13 @@ import { familyOf, networkOf, specialOf } from '../address.ts';
 import { findUsableLinks } from '../consequences/network.ts';
 import { nameNodes } from '../consequences/tolerance.ts';
 import { transportOf } from '../defaults.ts';
-import { encryptionOf, protect } from '../encryption.ts';
+import { encryptionOf } from '../encryption.ts';
 import { findOwnAddress, subnetOf } from '../machines/addresses.ts';
 import { placedNodes, type PlacedNode } from '../machines/machine.ts';
 import { findStorageLinks, STORAGE_RISK } from '../machines/storage-networks.ts';
 import { linksOf, model } from '../model.ts';
 import { listed } from '../named-node.ts';
-import { editing } from '../rules/report.ts';
+import { switchingToKnet } from '../rules/totem.ts';
 import { entryAt, sectionsAt, type ConfDocument } from '../syntax.ts';
 import type { DesignFacts, Weakness } from './advice.ts';
 
@@ -175,8 +175,8 @@ function checkHostNames({ proxmox }: DesignFacts, nodes: readonly PlacedNode[]):
   };
 }
 
-export function reviewEncryption(document: ConfDocument, { dialect }: DesignFacts): Weakness[] {
-  const { cipher, hash } = encryptionOf(model(document).totem, dialect);
+export function reviewEncryption(document: ConfDocument, { builds, dialect }: DesignFacts): Weakness[] {
+  const { cipher, hash } = encryptionOf(model(document).totem, dialect, builds);
   if (cipher !== 'none') return [];
   const needsKnet = dialect === 'corosync3' && transportOf({ document, dialect }) !== 'knet';
   const place =
@@ -189,13 +189,10 @@ export function reviewEncryption(document: ConfDocument, { dialect }: DesignFact
       line: place?.line ?? null,
       message: 'Cluster traffic is not encrypted.',
       why: `Anyone on the cluster network can ${hash === 'none' ? 'read and forge' : 'read'} it.`,
-      remedy: `${needsKnet ? 'Change the transport to knet, and turn' : 'Turn'} on encryption. Every node needs the same authkey.`,
+      remedy: `${needsKnet ? 'Change the transport to knet, and turn' : 'Turn'} on encryption. Every node needs the same authkey, which an apply creates if necessary.`,
       isSinglePointOfFailure: false,
-      fix:
-        needsKnet || dialect === 'corosync2'
-          ? null
-          : editing('Turn on encryption', document, (text) => protect(text, 'encrypted')),
-      coveredBy: ['no-crypto', 'worse-security'],
+      fix: dialect === 'corosync2' ? null : switchingToKnet({ dialect, document }),
+      coveredBy: ['no-crypto', 'encryption-differs', 'worse-security'],
     },
   ];
 }

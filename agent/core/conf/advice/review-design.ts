@@ -1,7 +1,7 @@
 /** Reviews a corosync.conf as it stands, whatever was changed in it. */
 import { visibleText } from '../../visible-text.ts';
 import { parses } from '../diagnose.ts';
-import type { Diagnostic } from '../rules/report.ts';
+import { keepingComments, type Diagnostic } from '../rules/report.ts';
 import { parse, sectionsAt } from '../syntax.ts';
 import type { Advice, DesignFacts } from './advice.ts';
 import { reviewEncryption, reviewLinks } from './network.ts';
@@ -31,7 +31,7 @@ export function reviewDesign(
       remedy: visibleText(remedy),
       isSinglePointOfFailure,
       actions,
-      fix,
+      fix: fix && keepingComments(text, fix),
     }))
     .sort((a, b) => Number(b.isSinglePointOfFailure) - Number(a.isSinglePointOfFailure));
 }

@@ -30,6 +30,11 @@ const findBrokenPairs = perDocument((ring: KnownRing): BrokenPair[] => {
   return [...pairs.values()];
 });
 
+export const isLinkDown = (ring: KnownRing, a: number, b: number, link: number): boolean =>
+  findBrokenPairs(ring).some(
+    ({ down, from, to }) => from === Math.min(a, b) && to === Math.max(a, b) && (down & bitOf(link)) !== 0,
+  );
+
 interface LinkState {
   /** The number of links that work between the worst connected nodes. */
   readonly working: number;

@@ -105,8 +105,8 @@ export const SECURITY: Topic<Exposure> = {
   topic: 'security',
   title: 'Cluster traffic',
   concerns: (change) => isKeyOf(change, 'totem', 'secauth', 'crypto_cipher', 'crypto_hash'),
-  judge(document, { dialect }) {
-    const { cipher, hash } = encryptionOf(model(document).totem, dialect);
+  judge(document, { builds, dialect }) {
+    const { cipher, hash } = encryptionOf(model(document).totem, dialect, builds);
     const [place = sectionsAt(document, 'totem')[0]] = ['crypto_cipher', 'crypto_hash', 'secauth'].flatMap(
       (name) => entryAt(document, 'totem', name) ?? [],
     );

@@ -1,4 +1,5 @@
 /** The topics of quorum: the nodes that may fail, and the votes that are needed. */
+import { quorumInEffect } from '../quorum-options.ts';
 import { counted } from '../../counted.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { votingOf, type Voting } from '../voting.ts';
@@ -12,7 +13,8 @@ type Survival = Judgement & Tolerance;
 
 /** The line of the setting that makes these votes unusual, or else that of the nodelist. */
 export function decidingLine(document: ConfDocument): number | null {
-  const { nodelist, quorum } = model(document);
+  const { nodelist } = model(document);
+  const quorum = quorumInEffect(model(document));
   const flag = (name: string, isOn: boolean) => (isOn ? entryAt(document, 'quorum', name) : null);
   const nodes = sectionsAt(document, 'nodelist.node');
   const weighted = nodes[nodelist.findIndex(({ votes }) => votes !== 1)];

@@ -27,7 +27,7 @@ export function diagnoseMachines(text: string, { running, dialect, machines }: K
   const document = parse(text);
   const before = parse(running);
   if (exceeded(document) !== null) return [];
-  const { found, report } = collector();
+  const { found, report } = collector(text);
   const nodes = placedNodes(document, machines);
   checkMachineAddresses({ nodes, machines, running: model(before) }, report);
   checkPorts({ document, running: before, dialect }, nodes, report);

@@ -2,6 +2,7 @@
  * Decides whether corosync.conf may change while nodes are off on purpose. Such a node boots with its old file, so it must not get
  * quorum without the others, must still reach them, and must not harm them when its Corosync joins and exits. Pure.
  */
+import { quorumInEffect } from '../quorum-options.ts';
 import { isOrAre } from '../../counted.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { changesBetween, isKeyOf } from '../difference.ts';
@@ -47,11 +48,9 @@ const addressOf = (conf: CorosyncConf, id: number, link: number): string | undef
 const sumVotes = (nodes: readonly ConfNode[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
 
 /** The fewest votes that can have quorum, and the option that lowers that number (votequorum(5)). */
-function findLeastQuorum(
-  { nodelist, quorum }: CorosyncConf,
-  dialect: Dialect,
-): { readonly needed: number; readonly option?: string } {
-  const all = sumVotes(nodelist) + (quorum.device?.votes ?? 0);
+function findLeastQuorum(conf: CorosyncConf, dialect: Dialect): { readonly needed: number; readonly option?: string } {
+  const quorum = quorumInEffect(conf);
+  const all = sumVotes(conf.nodelist) + (quorum.device?.votes ?? 0);
   const expected = Math.min(all, quorum.expectedVotes ?? all);
   // With these options, the bundled engine lets only one side continue (quorum/quorum.ts).
   if (dialect === 'bundled') return { needed: majorityOf(expected) };

@@ -11,6 +11,7 @@ import { parse, placeOfKey, print } from '../syntax.ts';
 import { checkProxmoxTimeouts } from '../watchdogs/proxmox-limits.ts';
 import { judgeSelfFencing } from '../watchdogs/self-fencing.ts';
 import { changesProxmoxQDevice, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
+import { encryptsWithoutNode, replacesGeneratedId } from './encryption.ts';
 import { listFileWarnings } from './file-warnings.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
@@ -37,9 +38,11 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts })
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
   hasStrangeName,
+  replacesGeneratedId,
   cutsMemberOff,
   costsQuorum,
   allowsTwoQuorums,
+  encryptsWithoutNode,
   locksAbsentNodeOut,
   changesProxmoxQDevice,
   renamesProxmoxNode,
@@ -100,7 +103,7 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
     const why = withFullStop(refusal.advice ?? 'This file would be rejected when you apply it.');
     report.error({ rule: refusal.rule, at, message, why, fix: cause?.fix ?? null, topic: refusal.topic });
     // The other rules would count the votes of nodes under the wrong ids.
-    if (rule === cutsMemberOff) break;
+    if (rule === replacesGeneratedId || rule === cutsMemberOff) break;
   }
   const warning = findQDeviceWarning(proposal);
   if (warning !== null) report.warn(warning);

@@ -1,4 +1,5 @@
 /** Refuses a file that would cut a running node off, or cost the quorum. */
+import { quorumInEffect } from '../quorum-options.ts';
 import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
 import { isMajority, majorityOf } from '../../quorum/majority.ts';
 import { twoQuorumsOf } from '../two-quorums.ts';
@@ -42,7 +43,8 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts }) => {
 
 export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTree, proxmox }, joining, restarts }) => {
   if (ring === undefined) return null;
-  const { nodelist, quorum: keys } = model(after);
+  const { nodelist } = model(after);
+  const keys = quorumInEffect(model(after));
   const { device } = keys;
   const expected = keys.expectedVotes ?? nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
   const needed = keys.twoNode ? 1 : majorityOf(expected);

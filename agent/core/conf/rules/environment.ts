@@ -2,8 +2,9 @@
  * Rules that depend on the machine which reads the file: its names, addresses, key and folders. With them a node tells
  * before it installs a file whether it could start with it and join the ring.
  */
+import { requiresEncryption } from '../builds.ts';
 import { broadcastOf, familyOf, plainAddress, specialOf } from '../address.ts';
-import { MIN_KEY_LENGTH } from '../encryption.ts';
+import { AUTHKEY, MIN_KEY_LENGTH } from '../encryption.ts';
 import { type ConfNode, linkOfKey, model } from '../model.ts';
 import { type StoredNode, storedEntries, storedNodes } from '../cmap.ts';
 import { type ConfDocument, type Entry, type Range, entryAt, nameRange, sectionsAt, valueRange } from '../syntax.ts';
@@ -35,7 +36,8 @@ export function checkEnvironment(subject: Subject, report: Report): void {
   }
   checkLocalNode(subject, environment, report);
   const { totem } = model(document);
-  const encrypted = totem.secauth === 'on' || (totem.cryptoHash ?? 'none') !== 'none';
+  const encrypted =
+    totem.secauth === 'on' || (totem.cryptoHash ?? 'none') !== 'none' || subject.builds.some(requiresEncryption);
   const keyElsewhere = entryAt(document, 'totem', 'key') !== null || entryAt(document, 'totem', 'keyfile') !== null;
   const [section] = sectionsAt(document, 'totem');
   if (encrypted && !authkey && !keyElsewhere && section !== undefined) {
@@ -170,7 +172,6 @@ function checkNetworkEdges(nodes: readonly StoredNode[], { ips }: Environment, r
 
 /** Bytes of a cluster key (totemconfig.c). Corosync reads the beginning of a longer file; the bundled engine refuses it. */
 const MAX_KEY_LENGTH = 4096;
-const AUTHKEY = '/etc/corosync/authkey';
 
 const folderOf = (path: string): string => path.replace(/\/[^/]*$/, '') || '/';
 

@@ -1,5 +1,6 @@
 /** Rules for lines and names, from Corosync's parser (coroparse.c); each confirmed with corosync -t. */
 import { storedEntries } from '../cmap.ts';
+import { findComment } from '../comments.ts';
 import { SECTIONS } from '../keys.ts';
 import {
   type ConfDocument,
@@ -75,11 +76,11 @@ function splitAtBraces(rest: string, indent: string): string {
 
 function checkLine(line: Line, next: Line | undefined, at: ReturnType<typeof lineRange>, report: Report): void {
   if (line.kind === 'open') {
-    if (/\{[{%]|[$#%]\{\S/.test(line.text) && !line.after.startsWith('#')) {
+    if (/^\s*exec_[^{]*:/.test(line.text) && line.after !== '') {
       report.error({
         rule: 'text-after-brace',
         at,
-        message: 'This line contains a template placeholder. Replace it with the real value.',
+        message: 'A command cannot contain "{". Move it into a script.',
         why: 'Corosync reads its "{" as the start of a section and rejects the file.',
       });
     } else if (line.after !== '') {
@@ -156,20 +157,23 @@ export function checkNames({ document }: Subject, report: Report): void {
   }
 }
 
+/** A name, a path or a command may contain `#` and `;`. */
+const FREE_TEXT = /^(cluster_name|logfile|exec_.*)$/;
+
 /** A comment after a value, and quotes around it, are part of the value. */
 export function checkTrailing({ document }: Subject, report: Report): void {
   for (const section of allSections(document.root)) {
     for (const entry of section.entries) {
-      const comment = /(?<![ \t])[ \t]+(#|\/\/).*$/.exec(entry.value);
-      if (comment !== null) {
-        const { text = '' } = document.lines[entry.line - 1] ?? {};
-        const note = comment[0].trim().replace(/^\/\//, '#');
-        const above = `${text.slice(0, entry.nameColumn - 1)}${note}${text.endsWith('\r') ? '\r\n' : '\n'}`;
-        const kept = text.slice(0, entry.valueColumn - 1 + comment.index);
+      const { text = '' } = document.lines[entry.line - 1] ?? {};
+      const comment = findComment(text);
+      const isPartOfWord = FREE_TEXT.test(entry.name) && !/[ \t]/.test(text.charAt((comment?.column ?? 0) - 2));
+      if (comment !== null && comment.column >= entry.valueColumn && !isPartOfWord) {
+        const above = `${text.slice(0, entry.nameColumn - 1)}${comment.text}${text.endsWith('\r') ? '\r\n' : '\n'}`;
+        const kept = text.slice(0, comment.column - 1).trimEnd();
         report.warn({
           rule: 'trailing-comment',
           at: valueRange(entry),
-          message: `"${comment[0].trim()}" is part of the value.`,
+          message: `"${text.slice(comment.column - 1).trim()}" is part of the value.`,
           why: 'Corosync does not support comments after a value.',
           fix: replacing('Move the comment to its own line', { ...valueRange(entry), column: 1 }, above + kept),
         });

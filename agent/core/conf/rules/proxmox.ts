@@ -3,6 +3,7 @@
  * PVE::Corosync in pve-cluster), and pmxcfs with a regular expression. When the tools cannot parse it, `pvecm` and the cluster pages
  * of the web interface fail, while Corosync keeps running.
  */
+import { findComment } from '../comments.ts';
 import { effectiveTimers } from '../defaults.ts';
 import { linkOfKey, linksOf } from '../model.ts';
 import {
@@ -74,7 +75,7 @@ function checkVersionMatches(document: ConfDocument, report: Report): void {
     });
   for (const { at, version } of findVersionMatches(document.text)) {
     if (real !== null && at.line >= real.line) return;
-    const isComment = document.lines[at.line - 1]?.kind === 'comment';
+    const isComment = (findComment(document.lines[at.line - 1]?.text ?? '')?.column ?? Infinity) < at.column;
     report.error({
       rule: 'proxmox-version',
       at,

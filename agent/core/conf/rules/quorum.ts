@@ -1,4 +1,5 @@
 /** Rules for votes (votequorum.c). Corosync checks most of them only when it starts, not with `corosync -t`. */
+import { hasTieBreaker, quorumInEffect } from '../quorum-options.ts';
 import { counted } from '../../counted.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { model, wholeNumber, type CorosyncConf, type QuorumDevice } from '../model.ts';
@@ -46,7 +47,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
     return;
   }
   if (device) checkDeviceOptions(document, report);
-  if (quorum.autoTieBreaker && quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
+  const isTied = hasTieBreaker(model(document));
+  if (isTied && quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
     report.error({
       rule: 'tie-breaker-odd',
       at: at('auto_tie_breaker'),
@@ -71,11 +73,13 @@ export function checkQuorum(subject: Subject, report: Report): void {
         ? 'The bundled engine rejects the file.'
         : count < 2
           ? 'two_node has no effect until a second node joins.'
-          : 'With two_node, a single vote can be enough for quorum, so a network partition causes split brain.',
+          : isTied
+            ? 'Only auto_tie_breaker keeps it from causing split brain.'
+            : 'With two_node, a single vote can be enough for quorum, so a network partition causes split brain.',
       fix: removingOption(document, 'two_node'),
     });
   }
-  if (quorum.twoNode && quorum.autoTieBreaker) {
+  if (quorum.twoNode && isTied) {
     report.warn({
       rule: 'two-node-tie-breaker',
       at: at('two_node'),
@@ -94,7 +98,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
           : 'If both nodes are quorate, only fencing prevents split brain, and the nodes can fence each other after every boot.',
     });
   }
-  if (quorum.autoTieBreaker && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
+  if (isTied && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
     report.warn({
       rule: 'tie-breaker-off',
       at: at('auto_tie_breaker'),
@@ -112,7 +116,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       why: 'last_man_standing counts nodes, not votes. See votequorum(5).',
     });
   }
-  checkTreeVotes(subject, quorum, report);
+  checkTreeVotes(subject, quorumInEffect(model(document)), report);
   const expected = quorum.expectedVotes;
   const total = votes + (quorum.device?.votes ?? 0);
   // Corosync adds the votes of a QDevice to a lower number itself.
@@ -141,7 +145,7 @@ function checkDeviceOptions(document: ConfDocument, report: Report): void {
   for (const [rule, key, isOn] of [
     ['two-node-device', 'two_node', quorum.twoNode],
     ['device-excludes', 'last_man_standing', quorum.lastManStanding],
-    ['device-excludes', 'auto_tie_breaker', quorum.autoTieBreaker],
+    ['device-excludes', 'auto_tie_breaker', quorumInEffect(model(document)).autoTieBreaker],
     ['device-excludes', 'allow_downscale', quorum.allowDownscale],
   ] as const) {
     if (isOn) reject(rule, key, `${key} cannot be used together with a QDevice.`, removingOption(document, key));

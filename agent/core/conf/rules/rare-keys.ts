@@ -1,4 +1,5 @@
 /** Rules for rarely used keys. Each was seen to keep Corosync 3.1.7 from starting. */
+import { requiresEncryption } from '../builds.ts';
 import { readIpv4 } from '../address.ts';
 import { model, wholeNumber } from '../model.ts';
 import { checkAddress } from './nodes.ts';
@@ -23,7 +24,8 @@ const MAX_KEY_LENGTH = 4096;
 export function checkRareKeys(subject: Subject, report: Report): void {
   const { document } = subject;
   const { totem } = model(document);
-  checkKey({ document }, totem.secauth === 'on' || (totem.cryptoHash ?? 'none') !== 'none', report);
+  const usesKey = totem.secauth === 'on' || (totem.cryptoHash ?? 'none') !== 'none';
+  checkKey({ document }, usesKey || subject.builds.some(requiresEncryption), report);
   const group = entryAt(document, 'totem.interface', 'mcastaddr');
   // Corosync checks the address with every transport (measured).
   if (group !== null) checkAddress(group, report);

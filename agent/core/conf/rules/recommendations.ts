@@ -3,16 +3,14 @@ import { capitalize } from '../../typography.ts';
 import { transportOf } from '../defaults.ts';
 import { model, wholeNumber } from '../model.ts';
 import { normalizeSwitch } from '../qdevice-faults.ts';
-import { entryAt, lineRange, placeOfKey, placeOfSection, sectionsAt, valueRange } from '../syntax.ts';
+import { entryAt, lineRange, placeOfSection, sectionsAt, valueRange } from '../syntax.ts';
 import { removingLine, replacing, type Report, type Subject } from './report.ts';
-import { switchingToKnet } from './totem.ts';
 
 export function checkRecommendations(subject: Subject, report: Report): void {
   checkManagedFile(subject, report);
   checkLastManWindow(subject, report);
   if (subject.dialect === 'bundled') return;
-  for (const check of [checkTransport, checkClusterName, checkNodeCount, checkFlowControl, checkAccess])
-    check(subject, report);
+  for (const check of [checkClusterName, checkNodeCount, checkFlowControl, checkAccess]) check(subject, report);
 }
 
 const MANAGED =
@@ -41,20 +39,6 @@ function checkLastManWindow({ document }: Subject, report: Report): void {
     message: 'last_man_standing_window has no effect without "last_man_standing: 1".',
     why: 'Corosync ignores the line, and pcs refuses to change quorum options while it is there.',
     fix: removingLine(entry),
-  });
-}
-
-/** crmsh 4 writes udpu, so only Proxmox VE gets a warning. Encryption and a second link without knet have their own errors. */
-function checkTransport(subject: Subject, report: Report): void {
-  const { dialect, document, proxmox } = subject;
-  const transport = transportOf(subject);
-  if (dialect !== 'corosync3' || (transport !== 'udp' && transport !== 'udpu')) return;
-  (proxmox ? report.warn : report.info)({
-    rule: 'transport-not-knet',
-    at: placeOfKey(document, 'totem', 'transport'),
-    message: `The ${transport} transport is deprecated in Corosync 3.`,
-    why: `It supports neither encryption nor a second link, and ${proxmox ? 'Proxmox VE' : 'current RHEL and SLES'} support only knet. Switching restarts Corosync on all nodes.`,
-    fix: switchingToKnet(subject),
   });
 }
 

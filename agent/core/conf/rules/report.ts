@@ -1,4 +1,6 @@
 /** The types of findings, and what the rules share. */
+import { keepComments } from '../comments.ts';
+import type { Builds } from '../builds.ts';
 import { deletionOfLines, type TextEdit } from '../edits.ts';
 import { editsBetween } from '../line-changes.ts';
 import { print, type ConfDocument, type PlaceOfKey, type Range } from '../syntax.ts';
@@ -30,6 +32,9 @@ export interface Fix {
   readonly title: string;
   readonly edits: readonly TextEdit[];
 }
+
+/** A title names a value, a line or a section, and never the comments in it. */
+export const keepingComments = (text: string, fix: Fix): Fix => ({ ...fix, edits: keepComments(text, fix.edits) });
 
 /** The programs besides Corosync that read the file. */
 type OtherReader = 'corosync-qdevice' | 'Proxmox VE' | 'Pacemaker';
@@ -83,6 +88,7 @@ export interface Report {
 export interface Subject {
   readonly document: ConfDocument;
   readonly dialect: Dialect;
+  readonly builds: Builds;
   /** The machine that is to read the file; null when it is not known. */
   readonly environment: Environment | null;
   /** Is this a cluster of Proxmox VE, whose own tools read the file too? */

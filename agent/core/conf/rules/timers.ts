@@ -190,7 +190,7 @@ function checkPings(document: ConfDocument, report: Report): void {
         rule: 'sctp',
         at: valueRange(protocol),
         message: 'SCTP needs the sctp kernel module on every node.',
-        why: 'Without the module, Corosync starts, but the link stays down. SCTP is deprecated in newer versions; the default is UDP.',
+        why: 'Without the module, Corosync starts, but the link stays down. Corosync 3.2 deprecates SCTP, and kronosnet 2 removes it. The default is UDP.',
         fix: removingLine(protocol),
       });
     }

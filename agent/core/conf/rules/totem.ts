@@ -1,10 +1,10 @@
 /** Rules for the totem section: encryption, transport and interfaces (totemconfig.c). */
 import { transportOf } from '../defaults.ts';
 import { setValue } from '../edits.ts';
+import { toEncryptedKnet } from '../encrypted-knet.ts';
 import { encryptionOf } from '../encryption.ts';
 import { model, wholeNumber, linksOf } from '../model.ts';
-import { rrpToKnet } from '../rings-to-links.ts';
-import { type Entry, entryAt, nameRange, sectionsAt, valueRange, placeOfKey, placeOfSection } from '../syntax.ts';
+import { type Entry, entryAt, nameRange, sectionsAt, valueRange, placeOfKey } from '../syntax.ts';
 import { checkBundled } from './bundled.ts';
 import { editing, type Fix, type Report, type Subject, removingLine, removingLines, replacing } from './report.ts';
 
@@ -29,35 +29,30 @@ export function checkTotem(subject: Subject, report: Report): void {
   checkInterfaces(subject, transport, report);
 }
 
-/** Converts the file to knet with the encryption that it has now. */
-export function switchingToKnet({ document }: Subject): Fix | null {
-  const converted = rrpToKnet(document.text, 'corosync3');
-  return converted.ok ? editing('Switch to knet (Corosync 3 only)', document, () => converted.value.text) : null;
+/** Moves the file to encrypted knet. An apply creates the authkey where the nodes need one. */
+export function switchingToKnet({ dialect, document }: Pick<Subject, 'dialect' | 'document'>): Fix | null {
+  const converted = toEncryptedKnet(document.text, dialect);
+  const title = transportOf({ dialect, document }) === 'knet' ? 'Turn on encryption' : 'Switch to encrypted knet';
+  return converted.ok ? editing(title, document, () => converted.value.text) : null;
 }
 
 function checkEncryption(subject: Subject, transport: string, report: Report): void {
-  const { document, dialect } = subject;
+  const { builds, document, dialect } = subject;
   const { totem } = model(document);
   const at = (name: string) => placeOfKey(document, 'totem', name);
-  const { cipher, hash } = encryptionOf(totem, dialect);
+  // The file of our agent must also work with the bundled engine, which has the older defaults.
+  const { cipher, hash } = encryptionOf(totem, dialect, subject.hasTree && !subject.proxmox ? [] : builds);
   if (cipher !== 'none' && hash === 'none') {
     report.error({
       rule: 'cipher-needs-hash',
       at: at(totem.cryptoCipher === null ? 'secauth' : 'crypto_cipher'),
       message: 'Encryption needs a crypto_hash other than none.',
-      why: 'Corosync rejects the file.',
+      why: `${encryptionOf(totem, dialect, builds).hash === 'none' ? 'Corosync' : 'The agent'} rejects the file.`,
       fix: editing('Set "crypto_hash: sha256"', document, (text) => setValue(text, 'totem', 'crypto_hash', 'sha256')),
     });
   }
-  if (dialect !== 'corosync3') return;
-  if (cipher === 'none' && hash === 'none') {
-    report.info({
-      rule: 'no-crypto',
-      at: { ...placeOfSection(sectionsAt(document, 'totem')[0]), key: 'totem.secauth' },
-      message: 'Cluster traffic is neither encrypted nor authenticated.',
-      why: `Anyone on the cluster network can read and forge cluster traffic. "secauth: on" needs ${transport === 'knet' ? '' : 'the knet transport and '}an authkey on every node.`,
-    });
-  } else if (transport !== 'knet') {
+  const asked = encryptionOf(totem, dialect);
+  if (dialect === 'corosync3' && transport !== 'knet' && (asked.cipher !== 'none' || asked.hash !== 'none')) {
     report.error({
       rule: 'crypto-needs-knet',
       at: at(totem.secauth === 'on' ? 'secauth' : totem.cryptoCipher === null ? 'crypto_hash' : 'crypto_cipher'),

@@ -1,4 +1,5 @@
 /** Rules for single values: types and ranges, unknown and repeated keys, sections in the wrong place. */
+import { hasStrictParser, holdsForAll } from '../builds.ts';
 import type { KeyFact } from '../key-facts.ts';
 import { SECTIONS, isOpenSection, keyFact, keysOf } from '../keys.ts';
 import { linkOfKey, wholeNumber } from '../model.ts';
@@ -136,15 +137,16 @@ function checkType({ entry, wins }: StoredEntry, fact: KeyFact, subject: Subject
   if (fact.section === 'totem' && fact.name === 'config_version') return checkConfigVersion(entry, subject, report);
   if (fact.section === 'totem' && fact.name === 'ip_dscp' && dscpOf(entry.value) === null) {
     const lower = entry.value.toLowerCase();
-    report.error({
+    (holdsForAll(subject.builds, (build) => !hasStrictParser(build)) ? report.warn : report.error)({
       rule: 'dscp',
       at,
       message: `ip_dscp must be a number from 0 to 63, cs0 to cs7, af11 to af43, or ef, not "${entry.value}".`,
-      why: 'Corosync 3.1.10 and later reject the file. Older versions ignore the key, but would not start after an upgrade.',
+      why: 'Corosync 3.1.10 and 3.2 reject the file. Older versions ignore the key, but would not start after an upgrade.',
       fix: dscpOf(lower) === null ? null : replacing(`Change to ${lower}`, at, lower),
     });
   }
-  if (type.kind === 'number') {
+  // The newer parser no longer knows the timers of the redundant rings.
+  if (type.kind === 'number' && !(fact.name.startsWith('rrp_') && holdsForAll(subject.builds, hasStrictParser))) {
     const least = fact.name === 'linknumber' || fact.name === 'nodeid' ? 0 : type.min;
     const most = fact.name === 'linknumber' ? 255 : type.max;
     const value = wholeNumber(entry.value);

@@ -1,6 +1,6 @@
 /**
- * Judges each line of a guest's file on Proxmox VE: does it work on another node? A line that no list here knows is a question.
- * The keys are those of src/PVE/QemuServer.pm of qemu-server 9.2.6, and src/PVE/LXC/Config.pm of pve-container 6.1.10. Pure.
+ * Judges each line of a guest's file on Proxmox VE: does it work on another node?
+ * The keys are those of src/PVE/QemuServer.pm of qemu-server 9.2.26, and src/PVE/LXC/Config.pm of pve-container 6.1.25. Pure.
  */
 import { readGuest, sectionsOf, type GuestConf } from './guest-conf.ts';
 import { pathsOfLxcLines, uncheckedLxcLines } from './lxc-lines.ts';
@@ -10,13 +10,13 @@ import type { GuestKind } from './guest-file.ts';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
-const OF_BOTH = `arch cores cpulimit cpuunits description digest lock memory nameserver onboot ostype parent protection searchdomain
+const OF_BOTH = `arch cores cpulimit cpuunits description digest lock memory meta nameserver onboot ostype parent protection searchdomain
   snaptime startup tags template`;
 
 /** These keys name nothing of the node. A number at the end of a key is written as N. */
 const HARMLESS: Readonly<Record<GuestKind, ReadonlySet<string>>> = {
   vm: words(`${OF_BOTH} acpi agent allow-ksm audioN autostart balloon bios boot bootdisk cipassword citype ciupgrade ciuser hotplug
-    ipconfigN keephugepages keyboard kvm localtime machine meta migrate_downtime migrate_speed name numa reboot running-nets-host-mtu
+    ipconfigN keephugepages keyboard kvm localtime machine migrate_downtime migrate_speed name numa reboot running-nets-host-mtu
     runningcpu runningmachine scsihw shares smbiosN smp sockets spice_enhancements sshkeys startdate tablet tdf vcpus vmgenid
     vmstatestorage watchdog`),
   container: words(`${OF_BOTH} cmode console debug entrypoint env features hostname swap timezone tty unprivileged`),
@@ -43,6 +43,22 @@ const DEVICES: Readonly<Record<GuestKind, ReadonlySet<string>>> = {
   container: words('devN'),
 };
 
+/** These keys depend on the node, or keep the guest from running after its start. */
+const DOUBTFUL = words('affinity args cdrom freeze hookscript hugepages');
+
+/** The words with which Proxmox VE names the hardware, networks, storages and files of a node. */
+const HOST_WORDS =
+  /host|dev|pci|usb|gpu|numa|huge|affinity|mapping|bridge|vmbr|vnet|iface|storage|local-|vol|disk|mount|path|dir|file|script|socket/i;
+/** A path, a volume such as local:iso/a.iso, or a PCI or USB address. */
+const HOST_VALUES = /(?:^|[\s=,;])(?:\/|[a-z][\w.-]*:[^\s/]|[\da-f]{2,4}:[\da-f]{2,4}\b)/i;
+
+/** Each release adds keys. One without any sign of the node does not keep a guest from moving. */
+function mayNameHost(family: string, value: string): boolean {
+  if (DOUBTFUL.has(family) || Object.hasOwn(HARMLESS_VALUES, family)) return true;
+  // The keys of devices are numbered.
+  return /[a-z]N$/.test(family) || HOST_WORDS.test(`${family} ${value}`) || HOST_VALUES.test(value);
+}
+
 interface Device {
   readonly key: string;
   /** A mapping names the same kind of device on other nodes. */
@@ -51,7 +67,7 @@ interface Device {
 
 export interface GuestLines {
   readonly devices: readonly Device[];
-  /** The keys of all other lines that are neither harmless nor checked. */
+  /** The keys of the other lines that may name something of the node, and that nothing checks. */
   readonly unchecked: readonly string[];
 }
 
@@ -70,7 +86,7 @@ export function judgeLines({ options, raw, unread }: GuestConf, kind: GuestKind)
       isMapped: family === 'virtiofsN' || /(?:^|,)mapping=/.test(value),
     })),
     unchecked: [
-      ...open.flatMap((line) => (devices.includes(line) ? [] : line.key)),
+      ...open.flatMap((line) => (!devices.includes(line) && mayNameHost(line.family, line.value) ? line.key : [])),
       ...uncheckedLxcLines(raw),
       ...(unread.length === 0 ? [] : ['a line that cannot be read']),
     ],

@@ -47,13 +47,18 @@ function jobFaults(text: string, userCfg: string): string[] {
     const why = fault ?? (event.ok ? noPool : event.error);
     return why === null || !isEnabled ? [] : [`the job ${id} creates no backups: ${why}`];
   });
-  return [...(unread === null ? [] : [`${unread} cannot be parsed, so no job prunes backups`]), ...ofJobs];
+  return [
+    ...(unread === null ? [] : [`${unread} cannot be parsed, so a job may be missing, and no job prunes backups`]),
+    ...ofJobs,
+  ];
 }
 
 function storageFaults(text: string): string[] {
   const { unread } = readSections(text);
   return [
-    ...(unread === null ? [] : [`${unread} cannot be parsed, so no disks or backups are deleted`]),
+    ...(unread === null
+      ? []
+      : [`${unread} cannot be parsed, so a storage may be missing, and no disks or backups are deleted`]),
     ...readStorages(text).flatMap(({ fault, id, isDisabled }) =>
       fault === null || isDisabled ? [] : [`the storage ${id} cannot be used: ${fault}`],
     ),

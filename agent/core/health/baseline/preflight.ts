@@ -1,6 +1,6 @@
 /** The safety rules that hold before every change of corosync.conf, on every kind of cluster. The drivers collect the facts. */
 import type { Method } from '../../conf/effects.ts';
-import { encryptionOf, model, parse } from '../../conf/index.ts';
+import { keyFileInUse, startsToUseAuthkey } from '../../conf/encryption.ts';
 import { listed } from '../../conf/named-node.ts';
 import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
 import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
@@ -15,8 +15,10 @@ export interface PreflightFacts {
   readonly newFileFault?: string | null | undefined;
   /** The same for the file that a rollback restores. */
   readonly rollbackFault?: string | null | undefined;
-  /** A digest of the authkey on its disk. */
+  /** A digest of the key file that the new file names. */
   readonly keyDigest?: string | null | undefined;
+  /** Its size; 0 when it is missing. */
+  readonly keyBytes?: number | undefined;
   /** Its cluster services that run, but could not be started again. */
   readonly maskedServices?: readonly string[] | undefined;
   /** dlm_controld runs, as for GFS2 or shared LVM. */
@@ -44,14 +46,12 @@ const describeFaults = ({ nodes }: Preflight, field: 'newFileFault' | 'rollbackF
 
 const refuseFileThatCannotStart: Rule = (preflight) => describeFaults(preflight, 'newFileFault');
 
-/** A reload reads the authkey again, as a restart does. */
-const refuseDifferentKeys: Rule = ({ after, nodes }) => {
-  const { totem } = model(parse(after));
-  const { cipher, hash } = encryptionOf(totem);
-  const usesAuthkey = (cipher !== 'none' || hash !== 'none') && totem.key === null && totem.keyFile === null;
+/** A reload reads the key again, as a restart does. Keys that are not in use yet are replaced (changes/edit-conf/new-authkey.ts). */
+const refuseDifferentKeys: Rule = ({ after, before, nodes }) => {
+  const keyFile = startsToUseAuthkey({ after, before }) ? null : keyFileInUse(after);
   const [most, ...others] = groupsBy(nodes, ({ facts }) => facts.keyDigest ?? null);
-  if (!usesAuthkey || most === undefined || others.length === 0) return null;
-  return `/etc/corosync/authkey on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Loading different keys would split the cluster. Copy the same key to all nodes first.`;
+  if (keyFile === null || most === undefined || others.length === 0) return null;
+  return `${keyFile} on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Loading different keys would split the cluster. Copy the same key to all nodes first.`;
 };
 
 const refuseMaskedService: Rule = ({ after, before, method, nodes }) => {

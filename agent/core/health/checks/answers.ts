@@ -15,6 +15,10 @@ export interface CheckResult {
   readonly message?: string;
   /** The time of the oldest evidence for a "yes", by the observer's clock. Missing while that is current (evidence-age.ts). */
   readonly measuredMs?: number;
+  /** The answer is unknown because nothing monitors the workloads. They were running when HA last looked. */
+  readonly isUnmonitored?: true;
+  /** The answer is unknown until the workloads are really started on another node. */
+  readonly needsStart?: true;
   /** Every result with the answer "no" has a finding. */
   readonly finding?: Finding;
   /** The first sentence of the finding that explains this one. */
@@ -72,3 +76,6 @@ export const listFindings = (checks: readonly Check[], ...answers: readonly Answ
   checks.flatMap(({ results }) =>
     results.flatMap(({ answer, finding }) => (answers.includes(answer) && finding) || []),
   );
+
+export const listUnmonitored = (checks: readonly Check[]): string[] =>
+  checks.flatMap(({ results }) => results.flatMap(({ isUnmonitored, subjects }) => (isUnmonitored ? subjects : [])));

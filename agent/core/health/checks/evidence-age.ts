@@ -2,6 +2,7 @@
 import type { Facts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import type { CheckId } from '../finding.ts';
+import { isProxmox } from '../observation/host-state.ts';
 import type { FactName } from '../observation/observation.ts';
 import type { Check, CheckResult } from './answers.ts';
 
@@ -13,10 +14,13 @@ const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
   quorum: [],
   configuration: ['clock'],
   workloads: ['clock'],
-  recovery: ['clock', 'guestMeans', 'nodeStatus'],
+  recovery: ['clock', 'guestMeans', 'nodeStatus', 'startChecks'],
   management: ['clock', 'nodeStatus', 'peerLogins', 'pcsd'],
   reboot: ['clock', 'hostNames'],
 };
+
+/** Other hosts are asked for these only once, and no check uses their answers. */
+const OF_PROXMOX: readonly FactName[] = ['guestMeans', 'nodeStatus'];
 
 /** Evidence that is younger than this counts as current. */
 const CURRENT_MS = 60_000;
@@ -30,7 +34,7 @@ export function withEvidenceAges(results: readonly CheckResult[], facts: Facts):
     live
       .flatMap(({ name: node, observation }) =>
         names.flatMap((name) => {
-          const fact = observation[name];
+          const fact = OF_PROXMOX.includes(name) && !isProxmox(observation) ? undefined : observation[name];
           return fact?.state === 'known' ? { node, atMs: fact.atMs, ageMs: observation.atMs - fact.atMs } : [];
         }),
       )

@@ -1,6 +1,5 @@
 /** A part of the sixth check: each node has the host name that the cluster knows, and on Proxmox VE that name resolves to the node. */
 import { familyOf } from '../../conf/address.ts';
-import { quoteAll } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listReplicating, findCurrentOwners } from '../cluster/guest-owners.ts';
 import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
@@ -16,6 +15,7 @@ import {
   quoteLookup,
   resolverOf,
 } from '../faults/names.ts';
+import { formatConfigMove } from '../faults/orphaned-guests.ts';
 import {
   ADOPTING_ADDRESS,
   listAddressSteps,
@@ -47,12 +47,10 @@ function listMoveSteps(facts: Facts, name: string, wrong: readonly string[]): Fi
   if (runner === undefined) return [];
   return Object.entries(findCurrentOwners(facts) ?? {}).flatMap(([id, owner]) => {
     if (!wrong.includes(owner) || facts.nodes.some((node) => node.name === owner)) return [];
-    const file = `${id.startsWith('ct:') ? 'lxc' : 'qemu-server'}/${id.slice('vm:'.length)}.conf`;
-    const paths = [owner, name].map((node) => `/etc/pve/nodes/${node}/${file}`);
     return {
       node: runner.name,
       title: `Move the configuration of ${id} back to ${name}`,
-      command: `mv ${quoteAll(paths)}`,
+      command: formatConfigMove(id, owner, name),
     };
   });
 }

@@ -24,7 +24,7 @@ export const probePacemakerBoot: Probe = (facts) => {
   const enabled = states.filter(({ boot }) => boot === 'enabled');
   const disabled = states.filter(({ boot }) => boot === 'disabled');
   if (enabled.length === 0) {
-    const message = 'The cluster services are disabled at boot, so an administrator starts them after a reboot.';
+    const message = 'The cluster services are disabled at boot. After a reboot or a fencing, you must start them.';
     return disabled.length === 0 ? [] : [{ check: 'reboot', answer: 'off', subjects: namesOf(disabled), message }];
   }
   const fault = disabled.every(({ startsCorosync }) => startsCorosync) ? HA_NOT_ENABLED : NOT_ENABLED;

@@ -127,6 +127,21 @@ function listExposed(
   );
 }
 
+/** `ids`: fence devices that the fencer does not use. */
+function describeUnusable({ status }: PacemakerCluster, ids: readonly string[]): string {
+  const byState = Map.groupBy(ids, (id) =>
+    status.resources.some((device) => device.id === id && !device.isWanted)
+      ? 'disabled'
+      : 'not allowed on any other node',
+  );
+  return [...byState]
+    .map(
+      ([state, own]) =>
+        `The fence ${own.length === 1 ? 'device' : 'devices'} ${listSome(own)} ${isOrAre(own)} ${state}.`,
+    )
+    .join(' ');
+}
+
 function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   const { cib, nameOf } = cluster;
   const bare = listFenceTargets(cluster).flatMap((name) => {
@@ -139,6 +154,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   const subjects = [...nodes, ...idsOf(exposed.filter(isService))];
   const evidence = bare.map(({ coverage, name, node }) => ({ node, text: describeGap(coverage, name) }));
   const lacksSbd = bare.some(({ coverage }) => coverage.gap === 'device' && coverage.lacksSbd);
+  const unusable = distinct(bare.flatMap(({ coverage }) => (coverage.gap === 'device' ? coverage.unusable : [])));
   const hasNone = cib?.fenceDevices?.length === 0 && !lacksSbd;
   const message = hasNone
     ? 'Pacemaker has no way to fence a node, so it cannot recover resources.'
@@ -160,6 +176,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
   return [
     reportFault(pacemakerFault('node-unfenceable'), {
       message,
+      ...(unusable.length > 0 && { detail: describeUnusable(cluster, unusable) }),
       nodes,
       subjects,
       workloads: listUnprotected(exposed),

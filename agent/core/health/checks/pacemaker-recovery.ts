@@ -9,7 +9,7 @@ import { NO_NODE_LEFT } from '../faults/proxmox-ha.ts';
 import { withFate, type Finding } from '../finding.ts';
 import { formatTargets } from '../forecast/effects.ts';
 import { forecastLoss } from '../forecast/forecast.ts';
-import type { Lack } from '../forecast/pacemaker-evidence.ts';
+import type { Lack } from '../forecast/lack.ts';
 import type { ResourcePrediction } from '../forecast/pacemaker.ts';
 import { answerFor, type CheckResult } from './answers.ts';
 import { removeObstacles } from './pacemaker-fixes.ts';
@@ -133,12 +133,13 @@ function describeRecovery(workload: Workload, node: string, prediction: Resource
 
 /** Returns null if a finding already says why the resource would not be recovered. */
 function answerRecovery(workload: Workload, node: string, prediction: ResourcePrediction | undefined) {
-  const { blocker, reason } = prediction ?? {};
+  const { attempt, blocker, reason } = prediction ?? {};
   if (blocker === undefined)
     return answerFor('recovery', 'yes', [workload.id], describeRecovery(workload, node, prediction));
   const isUnread = 'lack' in blocker && !blocker.lack.isKnown;
   if (!isUnread && (blocker.kind === 'fencing' || blocker.kind === 'target' || blocker.kind === 'quorum')) return null;
-  return answerFor('recovery', 'unknown', [workload.id], isUnread ? reason : undefined);
+  const results = answerFor('recovery', 'unknown', [workload.id], isUnread ? reason : undefined);
+  return attempt === undefined ? results : results.map((result): CheckResult => ({ ...result, needsStart: true }));
 }
 
 export function checkRecovery(cluster: PacemakerCluster, facts: ClusterFacts): (CheckResult | Finding)[] {

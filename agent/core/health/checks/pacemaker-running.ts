@@ -26,6 +26,7 @@ import { withFate, type Finding } from '../finding.ts';
 import { answerFor, type CheckResult } from './answers.ts';
 import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
 import { reportUnclean } from './pacemaker-fencing.ts';
+import { answerServing } from './pacemaker-serving.ts';
 import { findLimitingSetting } from './pacemaker-limits.ts';
 import { describeOff, reportDependents, type SwitchedOff } from './pacemaker-off.ts';
 import { cleanUp, refresh, retryResource, restartClone, removeObstacles, reconnect } from './pacemaker-fixes.ts';
@@ -393,7 +394,7 @@ export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)
     if (workload.state === 'starting' && !workload.isClone && workload.nodes.length > 0)
       return sayStarting(`Pacemaker is starting it on ${listed(workload.nodes)}.`);
     if (isServing(workload, workload) && (workload.isClone || workload.state !== 'blocked'))
-      return say('yes', `It is running on ${listSome(workload.nodes)}.`);
+      return answerServing(cluster, workload);
     const isBlocked = workload.state === 'blocked';
     const diagnosis: Diagnosis = isBlocked
       ? { root: workload, lacksPromotion: false, reason: { kind: 'placement', obstacles: [], isComplete: false } }

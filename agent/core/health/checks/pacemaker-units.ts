@@ -6,6 +6,7 @@ import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep } from '../finding.ts';
+import { runsDaemon } from '../observation/host-state.ts';
 import type { InstalledAgent } from '../observation/node-needs.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { distinct, idsOf, listSome } from './pacemaker-words.ts';
@@ -37,15 +38,27 @@ function listStrayAgents({ pacemaker, resourceSupport: support }: Observation, n
   );
 }
 
+/** The agents of the units that systemd runs on a node without Pacemaker. An older reading may be from before Pacemaker stopped them. */
+function listUnattendedAgents({ processes, resourceSupport: support }: Observation): string[] {
+  if (processes.state !== 'known' || support?.state !== 'known' || support.atMs < processes.sinceMs) return [];
+  return Object.entries(support.value.agents).flatMap(([agent, { isActive }]) => (isActive ? agent : []));
+}
+
 /** Pacemaker monitors a resource only where it has started it. */
 export function findStrayUnits({ nameOf, observationOf, status, workloads }: PacemakerCluster): Finding[] {
   return status.nodes.flatMap(({ name, state }) => {
     const observation = observationOf(name);
-    const agents = observation === null || !/^(online|standby)$/.test(state) ? [] : listStrayAgents(observation, name);
+    if (observation === null) return [];
+    const isStopped = runsDaemon(observation, 'pacemakerd') === false;
+    if (!isStopped && !/^(online|standby|maintenance)$/.test(state)) return [];
+    const agents = isStopped ? listUnattendedAgents(observation) : listStrayAgents(observation, name);
     return workloads.flatMap(({ agent = '', bundle, id, isClone, isManaged, nodes, state: own }) => {
       const isElsewhere = own === 'running' && nodes.length > 0 && !nodes.includes(name);
-      const unit = valueOf(observation?.resourceSupport)?.agents[agent];
-      if (!agents.includes(agent) || !isElsewhere || isClone || bundle || !isManaged || unit === undefined) return [];
+      const unit = valueOf(observation.resourceSupport)?.agents[agent];
+      if (!agents.includes(agent) || !isElsewhere || isClone || bundle || unit === undefined) return [];
+      // An administrator may have moved an unmanaged service by hand, so systemd must confirm the first copy.
+      const isActiveOn = (home: string) => valueOf(observationOf(home)?.resourceSupport)?.agents[agent]?.isActive;
+      if (!isManaged && !nodes.some(isActiveOn)) return [];
       const node = nameOf(name);
       const homes = nodes.map(nameOf);
       return reportFault(pacemakerFault('unit-running-outside'), {
@@ -56,7 +69,8 @@ export function findStrayUnits({ nameOf, observationOf, status, workloads }: Pac
         workloads: [{ id, fate: 'twice', nodes: [...homes, node] }],
         evidence: [{ node, text: `"systemctl is-active ${unit.name}" prints active.` }],
         remedy: {
-          text: `Stop the copy on ${node}, which Pacemaker has not started.`,
+          text: `Stop the copy on ${node}, which Pacemaker ${isStopped ? 'does not control' : 'has not started'}.`,
+          ...(isStopped && { doNot: `Do not start the cluster on ${node} first: Pacemaker would stop both copies.` }),
           steps: [{ node, title: `Stop ${unit.name}`, command: `systemctl stop ${quote(unit.name)}` }],
           confirmation: `Nothing depends on the copy of ${unit.name} on ${node}.`,
         },

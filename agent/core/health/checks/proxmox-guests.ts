@@ -29,6 +29,8 @@ interface Failure {
   readonly isCommon?: boolean;
   /** The cause as a sentence that stands alone. It gets the names of the guests, and those of their nodes. */
   readonly cause?: (guests: string, nodes: readonly string[]) => string;
+  /** The part of `reason` that `cause` lacks. */
+  readonly causeDetail?: string;
   /** A guest in the error state has steps instead. */
   readonly remedy?: GroupRemedy | Remedy | string;
   /** The task that has put the guest into the error state. */
@@ -90,6 +92,7 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
     return down({
       reason: `Its node ${node} is offline. ${reason}`,
       cause: (guests) => `HA cannot recover ${guests} on another node.`,
+      causeDetail: reason,
       remedy: bringBack(`Start ${node}.`),
     });
   const when = 'about two minutes after the failure, or after quorum has returned';
@@ -183,7 +186,8 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
   const isConfirmed = ha.manager.services.some((service) => service.sid === sid && service.isRunning);
   const isLrmDead = ha.deadLrms.has(node);
   const nodes = [node];
-  if (!isSeen && isConfirmed && !isLrmDead)
+  // The flag stays as it was while the guest is frozen, or no manager updates it.
+  if (!isSeen && isConfirmed && !isLrmDead && ha.hasManager && state !== 'freeze')
     return { answer: 'yes', reason: `HA reports that it is running on ${node}.` };
   if (!isSeen && (isConfirmed || state === 'freeze'))
     return { answer: 'unknown', reason: `${node} has not reported its guests.` };
@@ -316,7 +320,7 @@ function describeFault(fault: Fault, sids: readonly string[]): { summary: string
 function reportFailure(
   facts: Facts,
   ha: HaScene,
-  { cause, fault, isCommon = false, nodes = [], reason, remedy, task }: Failure,
+  { cause, causeDetail = '', fault, isCommon = false, nodes = [], reason, remedy, task }: Failure,
   services: readonly (PlacedService & Pick<Failure, 'fate' | 'task'>)[],
 ): Finding {
   const sids = services.map(({ sid }) => sid);
@@ -336,6 +340,7 @@ function reportFailure(
     message: `${sentence}.`,
     detail: sids.length > 1 && !isCommon ? `${sids[0]}: ${reason} The others have the same cause.` : reason,
     ...(cause && { cause: cause(nameGuests(sids), owners) }),
+    ...(cause && fault === GUEST_DOWN && { causeDetail }),
     summary,
     nodes,
     subjects: sids,

@@ -3,6 +3,7 @@ import type { Facts, ChangeEffect } from '../cluster/facts.ts';
 import { markAverting } from '../faults/avert-reset.ts';
 import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
+import { addFencingStories } from '../faults/fencing-story.ts';
 import { excuseOffNodes } from '../cluster/off-nodes.ts';
 import { isExpected } from '../cluster/running-changes.ts';
 import { ownFindings } from '../faults/reported-by-nodes.ts';
@@ -50,7 +51,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
-  const explained = joinAbsences(nestEffects([...found, ...ofNodes]), facts).map((cause) =>
+  const explained = addFencingStories(joinAbsences(nestEffects([...found, ...ofNodes]), facts), facts).map((cause) =>
     deferAdvice(markAverting(cause, facts), facts.cluster.contest),
   );
   const isListed = (candidate: Finding): boolean =>

@@ -4,7 +4,11 @@ import type { CheckId } from '../finding.ts';
 import type { Check } from './answers.ts';
 
 /** A check without results has nothing to test, unless a node has guests or a finding says that facts are missing. */
-export function isUnused({ id, results }: Check, checks: readonly Check[], { nodes }: ReportedFacts): boolean {
+export function isUnused(
+  { id, results }: Check,
+  checks: readonly Check[],
+  { nodes }: Pick<ReportedFacts, 'nodes'>,
+): boolean {
   const hasGuests = id === 'workloads' && nodes.some(({ guests }) => guests);
   const lacksFacts = checks.some((check) => check.results.some(({ finding }) => finding?.impact === 'unknown'));
   return results.length === 0 && !hasGuests && !lacksFacts;

@@ -36,6 +36,7 @@ import { decidePorts } from './port-state.ts';
 import { ALL_EFFECTS, listReportedChanges, withoutOwnRestart } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
+import { nameUnseenGuests } from './unseen-guests.ts';
 import { listRunningOutside } from './workloads.ts';
 
 export interface ClusterOperation {
@@ -102,6 +103,7 @@ export function assessCluster<Host extends ObservedHost>(
   });
   const contest = findContest(partitions, nodes);
   const runningOutside = listRunningOutside({ nodes, partitions });
+  const unseenGuests = nameUnseenGuests({ nodes });
   const stored = live.map(({ observation }) => valueOf(observation.agent)?.acknowledged).find(Boolean);
   const facts: Facts = {
     cluster: {
@@ -109,6 +111,7 @@ export function assessCluster<Host extends ObservedHost>(
       ...(contest !== null && { contest }),
       ...(observed.isSimulated === true && { isSimulated: true }),
       ...(runningOutside.length > 0 && { runningOutside }),
+      ...(unseenGuests.length > 0 && { unseenGuests }),
     },
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
     nodes,

@@ -9,6 +9,7 @@ import { capitalize } from '../../typography.ts';
 import type { Remedy } from '../finding.ts';
 import {
   corosyncMajorOf,
+  installedBuildOf,
   isProxmox,
   isQuorateHost,
   listMemberIds,
@@ -28,12 +29,20 @@ const describeSyntaxError = remembered((text): string | null => {
   return error && `has a syntax error in line ${error.line}: ${error.message}`;
 });
 
-/** Some of our rules are stricter than Corosync, so such an error is only a likely reason for a failed start. */
-export const describeFirstError = remembered((text): string | null => {
+/** Each assessment asks for the same few files and builds. */
+const errorsOf = remembered((json) => findEngineErrors(...(JSON.parse(json) as Parameters<typeof findEngineErrors>)));
+
+/** The first error of the host's file. Some of our rules are stricter than Corosync, so it is only a likely reason for a failed start. */
+export function describeFirstError(host: Observation): string | null {
+  const text = valueOf(host.diskConf);
+  if (text === null) return null;
   const lines = text.split('\n');
-  const error = findEngineErrors(text).find(({ line }) => lines[line - 1]?.endsWith(HIDDEN_KEY) !== true);
+  const builds = [installedBuildOf(host) ?? []].flat();
+  const error = errorsOf(JSON.stringify([text, { builds }])).find(
+    ({ line }) => lines[line - 1]?.endsWith(HIDDEN_KEY) !== true,
+  );
   return error === undefined ? null : `line ${error.line}: ${error.message}`;
-});
+}
 
 export function listInvalidCopies(host: Observation): { path: string; fault: string }[] {
   const major = corosyncMajorOf(host);

@@ -80,6 +80,8 @@ export interface ClusterFacts {
   readonly links?: readonly number[];
   /** The workloads that run only on nodes which have left the cluster. */
   readonly runningOutside?: readonly { readonly id: string; readonly nodes: readonly string[] }[];
+  /** The guests without HA whose nodes are out of the cluster, and do not respond. */
+  readonly unseenGuests?: readonly string[];
   /** The links between members that are down. */
   readonly linksDown: readonly BrokenLink[];
   /** The facts come from a report or from pasted status output, and most are unknown. */

@@ -40,9 +40,20 @@ export function withPartners(ha: HaPlacement, sid: string): ReadonlySet<string> 
   return found;
 }
 
+/**
+ * The manager turns a negative node affinity into a positive one for the other nodes, and drops one that leaves no node
+ * (invert_negative_node_affinity_rules in src/PVE/HA/Rules/NodeAffinity.pm).
+ */
+function toPositive(ha: HaPlacement, rule: AffinityRule): AffinityRule | [] {
+  const { isNegative, ...rest } = rule;
+  if (!isNegative) return rule;
+  const nodes = ha.nodes.flatMap(({ name }) => (listRuleNodes(rule).includes(name) ? [] : { name, priority: 0 }));
+  return nodes.length === 0 ? [] : { ...rest, nodes };
+}
+
 export function rulesOf(ha: HaPlacement, sid: string): AffinityRule[] {
   const own = new Set([...withPartners(ha, sid)].flatMap((one) => listNaming(ha, one)));
-  return ha.rules.filter((rule) => own.has(rule));
+  return ha.rules.flatMap((rule) => (own.has(rule) ? toPositive(ha, rule) : []));
 }
 
 const listRuleNodes = ({ nodes }: AffinityRule): string[] => nodes.map(({ name }) => name);

@@ -59,7 +59,7 @@ function predictOnNodes(ha: Scene, service: PlacedService, to: readonly string[]
   };
 }
 
-/** Does not allow for the memory and the devices that the other guests take. `ha`: without the lost nodes. */
+/** Does not allow for the memory and the devices that the other guests take. `ha`: with the lost nodes offline. */
 function predictAlone(
   ha: Scene,
   service: PlacedService,
@@ -102,7 +102,10 @@ interface Loss {
 }
 
 function describeLoss(scene: Scene, lost: readonly string[]): Loss {
-  const ha = { ...scene, nodes: scene.nodes.filter(({ name }) => !lost.includes(name)) };
+  const ha = {
+    ...scene,
+    nodes: scene.nodes.map((node) => (lost.includes(node.name) ? { ...node, state: 'offline' } : node)),
+  };
   const displaced = listDisplaced(ha, lost);
   const known = new Map(displaced.map((service) => [service, predictAlone(ha, service, lost, displaced)]));
   const moving = [...known].flatMap(([{ sid }, { fate, to }]) => {

@@ -43,7 +43,7 @@ export function whyRestartFails(host: Observation): string | null {
   const keys = listUnloadedKeys(host);
   if (conf === null || status === null) return null;
   // Some of our rules are stricter than Corosync, so an error counts only in a file that is not the one which it has loaded.
-  const error = keys.length === 0 ? null : describeFirstError(conf);
+  const error = keys.length === 0 ? null : describeFirstError(host);
   if (error !== null) return `has an error in ${error}`;
   if (hasLostProvider(cmap) && model(parse(conf)).quorum.provider === null) return 'has no quorum provider.';
   if (keys.length === 0 || status.members.length < 2) return null;

@@ -11,8 +11,9 @@ import type { Finding } from '../finding.ts';
 import { ADDRESS_CHANGE_STUCK } from './address-change.ts';
 import { AGENT_FAULTS } from './agent.ts';
 import { NODE_DELETED } from './deleted-node.ts';
-import { NODE_FENCED } from './fenced-nodes.ts';
+import { FENCING_INEFFECTIVE, NODE_FENCED } from './fenced-nodes.ts';
 import { NODE_HELD } from './held-nodes.ts';
+import { GUESTS_ORPHANED } from './orphaned-guests.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
 import { MISSING_FACT_FAULTS, NO_CONTACT } from './missing-facts.ts';
@@ -21,7 +22,9 @@ import { SET_ASIDE } from './set-aside.ts';
 import { CABLING_FAULTS } from './cabling.ts';
 import { DIAGNOSED_FAULTS } from './diagnosed.ts';
 import { LINK_FAULTS } from './links.ts';
+import { NEWER_VERSION } from './tested-versions.ts';
 import { VERSION_FAULTS } from './versions.ts';
+import { UPGRADE_FAULTS } from './corosync-upgrade.ts';
 import { KEY_FAULTS } from './keys.ts';
 import { CONF_FAULTS } from './conf-files.ts';
 import { CONF_REJECTED } from './rejected-conf.ts';
@@ -35,6 +38,7 @@ import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
 import { PROXMOX_NODE_FAULTS } from './proxmox-node.ts';
 import { PROXMOX_STORAGE_FAULTS } from './proxmox-storage.ts';
 import { NODE_NAME_FAULTS } from './node-names.ts';
+import { STALE_LOCK } from './guest-locks.ts';
 import { GUEST_FAULTS } from './guests.ts';
 import { MACHINE_FAULTS } from './machines.ts';
 import { NETWORK_FAULTS } from './networks.ts';
@@ -50,6 +54,7 @@ import { annotate, reportFault, type Fault } from './fault.ts';
 /** Findings of the same severity are shown in this order. */
 export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
+  ...UPGRADE_FAULTS,
   NODE_HELD,
   NODE_DELETED,
   TREE_EMPTIED,
@@ -58,9 +63,11 @@ export const CATALOGUE: readonly Fault[] = [
   ...PMXCFS_FAULTS,
   ...PROXMOX_NODE_FAULTS,
   ...PROXMOX_STORAGE_FAULTS,
+  STALE_LOCK,
   ...HA_FAULTS,
   ...PACEMAKER_FAULTS,
   ...PROXMOX_HA_FAULTS,
+  GUESTS_ORPHANED,
   ...MANAGEMENT_FAULTS,
   NOT_ENABLED,
   HA_NOT_ENABLED,
@@ -72,11 +79,13 @@ export const CATALOGUE: readonly Fault[] = [
   CONF_REJECTED,
   ...KEY_FAULTS,
   ...VERSION_FAULTS,
+  NEWER_VERSION,
   ...LINK_FAULTS,
   ...DIAGNOSED_FAULTS,
   ...CABLING_FAULTS,
   SET_ASIDE,
   NODE_FENCED,
+  FENCING_INEFFECTIVE,
   ...CHANGE_FAULTS,
   ...MISSING_FACT_FAULTS,
   ...SBD_FAULTS,

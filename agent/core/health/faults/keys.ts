@@ -2,7 +2,7 @@
 import { MIN_KEY_LENGTH, protectionOf } from '../../conf/encryption.ts';
 import { listed } from '../../conf/named-node.ts';
 import { groupsBy } from '../cluster/hosts.ts';
-import { usesBundledEngine } from '../observation/host-state.ts';
+import { listBuilds, usesBundledEngine } from '../observation/host-state.ts';
 import { onNodes, type Fault, type Occurrence } from './fault.ts';
 import { NO_KEY } from '../../tool-output/machine-questions.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -11,8 +11,9 @@ import { capitalize } from '../../typography.ts';
 
 type Hosts = readonly Pick<HostFacts, 'name' | 'observation'>[];
 
-const usesKey = ({ observation }: Hosts[number]): boolean =>
-  protectionOf(valueOf(observation.diskConf) ?? '') !== 'none';
+/** A file without encryption settings needs a key only where all nodes encrypt by default. corosync-upgrade.ts reports a mix. */
+const usesKey = ({ observation }: Hosts[number], hosts: Hosts): boolean =>
+  protectionOf(valueOf(observation.diskConf) ?? '', listBuilds(hosts)) !== 'none';
 
 const describeKey = (digest: string): string =>
   digest === NO_KEY ? 'The key file does not exist.' : `The SHA-256 of the key begins with ${digest}.`;
@@ -21,7 +22,7 @@ function findDifferingKeys(hosts: Hosts): Occurrence[] {
   const [most, ...others] = groupsBy(hosts, ({ observation: { keyDigest } }) =>
     keyDigest.state === 'absent' ? NO_KEY : valueOf(keyDigest),
   ).sort((a, b) => Number(a[0] === NO_KEY) - Number(b[0] === NO_KEY));
-  if (most === undefined || others.length === 0 || !hosts.some(usesKey)) return [];
+  if (most === undefined || others.length === 0 || !hosts.some((host) => usesKey(host, hosts))) return [];
   return others.map(([digest, nodes]) => {
     const what = digest === NO_KEY ? 'no cluster key' : `a different cluster key than ${listed(most[1])}`;
     return {
@@ -46,7 +47,7 @@ function findInvalidKeys(hosts: Hosts): Occurrence[] {
   const invalid = hosts.flatMap((host) => {
     const { keyBytes, keyDigest } = host.observation;
     const bytes = valueOf(keyBytes) ?? MIN_KEY_LENGTH;
-    if ((keyDigest.state !== 'absent' && bytes >= MIN_KEY_LENGTH) || !usesKey(host)) return [];
+    if ((keyDigest.state !== 'absent' && bytes >= MIN_KEY_LENGTH) || !usesKey(host, hosts)) return [];
     const text =
       keyDigest.state === 'absent'
         ? describeKey(NO_KEY)

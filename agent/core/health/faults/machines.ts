@@ -46,7 +46,6 @@ const unwritable = (
 ): Omit<Entry, 'fixSummary'> => ({
   needs: ['disks'],
   impact: 'redundancy',
-  explains: ['disk-low'],
   explanation: `A disk that holds cluster data or logs is ${state}.`,
   find: (hosts) =>
     hosts.flatMap(({ name, observation }) =>
@@ -99,23 +98,32 @@ const MACHINE = { check: 'configuration' } as const;
 
 export const MACHINE_FAULTS = onDemand(MACHINE, {
   'unreadable-file': {
-    needs: ['treeFiles'],
+    needs: ['treeFiles', 'treeSettings'],
     explanation:
       'A configuration file in /etc/pve, such as storage.cfg, jobs.cfg or a guest file, has an invalid line.',
     fixSummary:
-      'Correct the line that the finding names. `pvecm history FILE` lists the previous versions of the file.',
+      'Correct the line that the finding names. With the Ringmaster agent, `pvecm history FILE` lists the previous versions of the file.',
     find(hosts) {
       const files = hosts.flatMap(({ name, observation }) =>
-        (valueOf(observation.treeFiles)?.faulty ?? []).map((file) => ({ ...file, node: name })),
+        (valueOf(observation.treeFiles)?.faulty ?? []).map((file) => ({
+          ...file,
+          node: name,
+          hasHistory: hasAgent(observation),
+        })),
       );
-      return listOnce(files, ({ path }) => path).map(({ faults, node, path }) => ({
+      return listOnce(files, ({ path }) => path).map(({ faults, hasHistory, node, path }) => ({
         message: `/etc/pve/${path} has ${verbFor(faults, 'an error', 'errors')}.`,
         subjects: [path],
         evidence: faults.map((fault) => ({ node, text: toSentence(fault) })),
-        remedy: {
-          text: 'Correct the file. Previous versions are in its history.',
-          command: `pvecm history ${quote(path)}`,
-        },
+        remedy: hasHistory
+          ? {
+              text: 'Correct the file. Previous versions are in its history.',
+              command: `pvecm history ${quote(path)}`,
+            }
+          : {
+              text: 'Correct the file in a text editor first. Proxmox VE deletes the ignored lines when it next writes the file.',
+              command: `cat -n ${quote(`/etc/pve/${path}`)}`,
+            },
       }));
     },
   },
@@ -145,7 +153,10 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
     explanation: 'A disk that holds cluster data or logs has less than 5% and 512 MiB free.',
     fixSummary: FREE_SPACE,
     ...onEachHost('disks', (disks, { name }) => {
-      const low = disks.find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
+      // A disk that is full or read-only has a finding of its own.
+      const low = disks
+        .filter((disk) => unwritableDisks({ disks: [disk], hostname: name }).length === 0)
+        .find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
       if (low === undefined) return false;
       const seen = `${Math.floor(low.freeBytes / MIB)} of ${Math.round(low.totalBytes / MIB)} MiB are free.`;
       return {

@@ -1,4 +1,5 @@
 /** Faults in the properties, nodes and fence devices of a Pacemaker that our agent does not manage. */
+import { quorumInEffect } from '../../conf/quorum-options.ts';
 import { listed } from '../../conf/named-node.ts';
 import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
 import { longestDelayS, sbdWaitS, type PacemakerFencing } from '../../conf/watchdogs/fencing-setup.ts';
@@ -113,7 +114,7 @@ const quorumIgnored = onCib(
 );
 
 const watchdogWait = onCib(
-  'stonith-watchdog-timeout does not match the sbd setup, so a node may count as fenced while it is still running.',
+  'stonith-watchdog-timeout (or fencing-watchdog-timeout) does not match the sbd setup, so a node may count as fenced while it is still running.',
   (subject) => {
     const { cib, facts, fencing } = subject;
     const { isEnabled, watchdogWaitS } = fencing;
@@ -144,7 +145,7 @@ const watchdogWait = onCib(
 );
 
 const fencingTimeout = onCib(
-  'stonith-timeout is too short, so Pacemaker may give up on fencing before it has finished.',
+  'stonith-timeout (or fencing-timeout) is too short, so Pacemaker may give up on fencing before it has finished.',
   ({ facts, fencing, host }) => {
     const { isEnabled, sbd, timeout } = fencing;
     const leastS = computeTimers(lenientRingS(host), fencing).fencingTimeoutS;
@@ -180,7 +181,8 @@ const startDelay = onCib(
 const fenceRace = onCib(
   'A two-node cluster has no fencing delay, so both nodes may fence each other at the same time.',
   ({ fencing, host }) => {
-    const { nodelist, quorum } = confOf(host);
+    const { nodelist } = confOf(host);
+    const quorum = quorumInEffect(confOf(host));
     const isDelayed = longestDelayS(fencing) > 0 || fencing.priorityDelayS > 0;
     if (nodelist.length !== 2 || !quorum.twoNode || !fencing.isEnabled || fencing.devices.length === 0 || isDelayed)
       return [];
@@ -242,7 +244,7 @@ export const PACEMAKER_SETTING_FAULTS = onDemand(CIB, {
   'fencing-timeout': {
     ...fencingTimeout,
     fixSummary:
-      'Raise `stonith-timeout` with the command of the finding. See [Timers that depend on the token](configuration.md#timers-that-depend-on-the-token).',
+      'Raise the timeout with the command of the finding. See [Timers that depend on the token](configuration.md#timers-that-depend-on-the-token).',
   },
   'fence-option': {
     ...unsafeOptions,

@@ -206,7 +206,7 @@ const ENTRIES = {
     impact: 'data',
     during: 'never',
     explanation:
-      'A service that Pacemaker runs on one node was also started on another node, where Pacemaker does not monitor it.',
+      'A service that Pacemaker runs on one node is also running on another node, where Pacemaker is stopped or does not monitor it.',
     fixSummary: '*Repair* stops the second copy with `systemctl stop`.',
   },
   'fencing-disabled': {

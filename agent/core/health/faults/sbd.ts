@@ -1,4 +1,5 @@
 /** Faults of sbd on clusters without our agent, which sets sbd up itself. They follow the checks of crmsh, Trento and pcs. */
+import { quorumInEffect } from '../../conf/quorum-options.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isTrue, secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import type { TimerEdit } from '../../conf/watchdogs/timer-advice.ts';
@@ -305,7 +306,7 @@ const SETUP_FAULTS = onDemand(SBD, {
       const node = findDiskless(facts);
       if (node === undefined) return [];
       const { nodelist, quorum } = confOf(node);
-      if (nodelist.length % 2 === 1 || quorum.device !== null || quorum.autoTieBreaker) return [];
+      if (nodelist.length % 2 === 1 || quorum.device !== null || quorumInEffect(confOf(node)).autoTieBreaker) return [];
       const text = `corosync.conf lists ${nodelist.length} nodes, and has neither a QDevice nor auto_tie_breaker.`;
       return {
         message: 'sbd has no disk, and nothing breaks a tie.',

@@ -11,6 +11,9 @@ import { findQuote, quoteLog } from '../cluster/tool-output.ts';
 import { listOmittedNodes } from './partitions.ts';
 import { startPveCluster, restartPveCluster } from './pmxcfs-fixes.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
+import { describeBoot, describeExecutor, findCauseOfBoot } from './fencing-story.ts';
+import { awaitsManualStart, bootTimeOf } from '../observation/boots.ts';
+import { formatEventTime } from '../past-events.ts';
 import { onNodes, type Fault } from './fault.ts';
 import type { Details, Evidence, Remedy } from '../finding.ts';
 import {
@@ -40,6 +43,29 @@ const INSTALL_COROSYNC: Remedy = {
   text: 'Corosync is not installed there. Install it, or remove the node from the cluster.',
 };
 
+const adviseManualStart = (units: readonly string[]): Remedy => ({
+  text: '',
+  byHand: `Run "systemctl start ${units.join(' ')}" on the affected nodes. For an automatic start at boot, run "systemctl enable ${units.join(' ')}" on all nodes.`,
+});
+
+/** Says why a service that is disabled at boot is not running on a node. Null if it has run since the boot. */
+function explainManualStart(facts: Facts, { name, observation }: HostFacts, unit: string) {
+  const bootMs = bootTimeOf(observation);
+  if (bootMs === null || !awaitsManualStart(observation, unit)) return null;
+  const fencing = findCauseOfBoot(facts, name);
+  if (fencing === undefined)
+    return {
+      because: '',
+      detail: `${unit}.service is disabled at boot, and nobody has started it since.`,
+      evidence: [],
+    };
+  return {
+    because: `: the node was fenced at ${formatEventTime(fencing.atMs)}, and has booted with the service disabled`,
+    detail: [...describeExecutor(fencing), describeBoot(fencing)].join(' '),
+    evidence: [fencing.evidence],
+  };
+}
+
 /** Advises a plain start only where nothing is known to prevent it. */
 function describeStart(facts: Facts, host: HostFacts): Remedy {
   const { name, observation } = host;
@@ -54,8 +80,7 @@ function describeStart(facts: Facts, host: HostFacts): Remedy {
   if (outdated?.names.includes(name) === true)
     return withReason('corosync.conf differs from the cluster’s version.', outdated.remedy);
   if (hasInvalidCopy(observation)) return withReason('corosync.conf is invalid.', describeCorrection(facts, host));
-  const conf = valueOf(observation.diskConf);
-  const error = corosyncMajorOf(observation) === 3 && conf !== null ? describeFirstError(conf) : null;
+  const error = corosyncMajorOf(observation) === 3 ? describeFirstError(observation) : null;
   if (error !== null) return withReason(`corosync.conf has an error in ${error}`, describeCorrection(facts, host));
   // Corosync alone would leave the node without its resources and its QDevice vote.
   const units = [
@@ -69,6 +94,8 @@ function describeStart(facts: Facts, host: HostFacts): Remedy {
       ? `"systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}"`
       : [];
   });
+  if (unmask.length === 0 && !isProxmox(observation) && awaitsManualStart(observation, 'corosync'))
+    return adviseManualStart(units);
   const first = unmask.length === 0 ? 'Check "journalctl -b -u corosync"' : `Run ${unmask.join(' and ')}`;
   const start = hasSystemd(observation)
     ? `${first} on the affected nodes, then run "systemctl start ${units.join(' ')}".`
@@ -167,18 +194,26 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         if (urgent?.names.includes(host.name) === true) return urgent.remedy;
         return stranded.includes(host) ? null : describeStart(facts, host);
       };
-      const advised = stopped.map((host) => ({ ...host, remedy: adviseOn(host) }));
-      return [...Map.groupBy(advised, ({ remedy }) => JSON.stringify(remedy)).values()].flatMap((some) =>
-        onNodes(some, (names) => ({
-          message: `Corosync is not running on ${names}.`,
-          evidence: [
-            ...seenOn(some, 'corosync', 'No corosync process was found.'),
-            ...some.flatMap((host) => quoteLog(host, 'corosync')),
-          ],
-          ...quoteFailure(some, 'corosync'),
-          remedy: some[0]?.remedy ?? null,
-          ...(some[0]?.remedy === INSTALL_COROSYNC && { fix: 'remedy' }),
-        })),
+      const advised = stopped.map((host) => ({
+        ...host,
+        remedy: adviseOn(host),
+        // On Proxmox VE, pve-cluster starts Corosync.
+        reason: isProxmox(host.observation) ? null : explainManualStart(facts, host, 'corosync'),
+      }));
+      return [...Map.groupBy(advised, ({ reason, remedy }) => JSON.stringify([reason, remedy])).values()].flatMap(
+        (some) =>
+          onNodes(some, (names) => ({
+            message: `Corosync is not running on ${names}${some[0]?.reason?.because ?? ''}.`,
+            ...(some[0]?.reason && { detail: some[0].reason.detail }),
+            evidence: [
+              ...(some[0]?.reason?.evidence ?? []),
+              ...seenOn(some, 'corosync', 'No corosync process was found.'),
+              ...some.flatMap((host) => quoteLog(host, 'corosync')),
+            ],
+            ...quoteFailure(some, 'corosync'),
+            remedy: some[0]?.remedy ?? null,
+            ...(some[0]?.remedy === INSTALL_COROSYNC && { fix: 'remedy' }),
+          })),
       );
     },
   },
@@ -206,9 +241,12 @@ export const SERVICE_FAULTS: readonly Fault[] = [
             runsDaemon(host, 'corosync') !== false &&
             runsDaemon(host, 'pacemakerd') === false,
         );
+      const [only, ...others] = stopped;
+      const reason = only === undefined || others.length > 0 ? null : explainManualStart(facts, only, 'pacemaker');
+      const isManual = stopped.every(({ observation }) => awaitsManualStart(observation, 'pacemaker'));
       return onNodes(stopped, (names) => ({
-        message: `Pacemaker is not running on ${names}.`,
-        detail: 'Resources cannot run there, and failover may be blocked.',
+        message: `Pacemaker is not running on ${names}${reason?.because ?? ''}.`,
+        detail: `${reason?.detail ?? ''} Resources cannot run there, and failover may be blocked.`.trim(),
         severity: stopped.every((host) => nodeOf(host)?.inStandby === true) ? 'warning' : 'error',
         evidence: [
           ...seenOn(stopped, 'pacemakerd', 'corosync is running, but pacemakerd is not.'),
@@ -220,7 +258,9 @@ export const SERVICE_FAULTS: readonly Fault[] = [
                 text: 'Correct the nodelist first.',
                 doNot: `Do not start Pacemaker yet: the running nodelist lacks ${listed(omitted)}, which Pacemaker may then fence.`,
               }
-            : 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
+            : isManual
+              ? adviseManualStart(['pacemaker'])
+              : 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
       }));
     },
   },

@@ -1,9 +1,11 @@
 /** Nodes that run different programs, or different versions of one. */
 import { listed } from '../../conf/named-node.ts';
+import { listUpgradeWarnings } from '../../conf/upgrade.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { groupsBy, isAgentCluster, type Group } from '../cluster/hosts.ts';
 import {
   corosyncMajorOf,
+  installedBuildOf,
   packageOf,
   managerOfHost,
   usesBundledEngine,
@@ -11,7 +13,7 @@ import {
   proxmoxVersionOf,
 } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
-import type { Observation } from '../observation/observation.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 
 const groupWords = (groups: readonly Group[]): string =>
   listed(groups.map(([value, names]) => `${value} on ${listed(names)}`));
@@ -76,7 +78,12 @@ export const VERSION_FAULTS: readonly Fault[] = [
     severity: 'info',
     ...mixed(
       'Corosync versions',
-      ({ observation }) => usedVersionOf(observation),
+      // The advice to finish the upgrade is wrong for such a file. corosync-upgrade.ts has the right one.
+      ({ observation }) =>
+        listUpgradeWarnings(valueOf(observation.diskConf) ?? '').length > 0 &&
+        installedBuildOf(observation)?.allowsUnencrypted === false
+          ? null
+          : usedVersionOf(observation),
       'Different minor versions can run together during a rolling upgrade. Finish the upgrade.',
     ),
   },

@@ -1,4 +1,5 @@
 /** Settings of corosync.conf with which the votes do not protect the cluster. */
+import { quorumInEffect } from '../../conf/quorum-options.ts';
 import { BUNDLED } from '../../conf/engines.ts';
 import { twoQuorumsOf } from '../../conf/two-quorums.ts';
 import type { Remedy } from '../finding.ts';
@@ -43,9 +44,9 @@ export const VOTE_FAULTS = onDemand(VOTES, {
     find(hosts, { nodes }) {
       const host = hosts.find(({ observation }) => observation.diskConf.state === 'known');
       if (nodes.length !== 2 || host === undefined) return [];
-      const { device, provider, twoNode } = confOf(host).quorum;
+      const { device, provider, twoNode } = quorumInEffect(confOf(host));
       if (device !== null || provider === null) return [];
-      const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : 'does not set'} two_node.`;
+      const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : confOf(host).quorum.twoNode ? 'disables' : 'does not set'} two_node.`;
       return {
         message: twoNode
           ? 'The cluster has two nodes and no QDevice: if the link between them fails, neither can determine whether the other is still running.'

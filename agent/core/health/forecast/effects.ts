@@ -20,6 +20,10 @@ export interface Effect {
   readonly to: readonly string[];
   /** A sentence. */
   readonly reason?: string;
+  /** The fate is unknown only because no test can tell whether it starts. This is what Pacemaker would try. */
+  readonly attempt?: Pick<Effect, 'fate' | 'to'>;
+  /** It moves, but nothing has tested its configuration on the new node. */
+  readonly isUntested?: true;
   /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either.
    * `blocked`: it is managed, but must stop after an unmanaged resource, so the shutdown hangs.
    * `fenced`: its node's maintenance mode ends when the node leaves, and the next run of the scheduler fences the node. */
@@ -40,11 +44,13 @@ export interface FailureForecast {
 }
 
 /** Leaves out what only the checks need. */
-export const toEffect = ({ fate, name, reason, to, unmanaged }: Effect): Effect => ({
+export const toEffect = ({ attempt, fate, isUntested, name, reason, to, unmanaged }: Effect): Effect => ({
   name,
   fate,
   to,
   ...(reason !== undefined && { reason }),
+  ...(attempt && { attempt }),
+  ...(isUntested && { isUntested }),
   ...(unmanaged && { unmanaged }),
 });
 

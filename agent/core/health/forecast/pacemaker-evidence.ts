@@ -2,18 +2,10 @@
 import { intervalSecondsOf, isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { describeGap, findCoverage } from '../checks/fence-coverage.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
-import type { Remedy } from '../finding.ts';
 import type { Scene } from '../pacemaker/why-stopped.ts';
 import { GUEST_AGENT, withCibId, type Workload } from '../pacemaker/workloads.ts';
-import { checkTarget } from './pacemaker-needs.ts';
-
-/** A prerequisite that is missing. Without `isKnown`, it could not be read. */
-export interface Lack {
-  readonly isKnown: boolean;
-  /** A sentence. */
-  readonly reason: string;
-  readonly remedy?: Remedy;
-}
+import type { Lack } from './lack.ts';
+import { checkTarget, isStartTested } from './pacemaker-needs.ts';
 
 /** The functions take Pacemaker's name of a node, and return null if nothing is missing. */
 export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedProbes'> {
@@ -26,6 +18,7 @@ export interface PacemakerEvidence extends Pick<Scene, 'constraints' | 'failedPr
   checkFencing(node: string): Lack | null;
   /** `arriving`: the workloads that start there at the same time. */
   checkTarget(workload: Workload, node: string, arriving: readonly Workload[]): Lack | null;
+  isStartTested(workload: Workload, node: string): boolean;
 }
 
 const unknown = (reason: string): Lack => ({ isKnown: false, reason });
@@ -93,7 +86,7 @@ function readShutdownLock(properties: Readonly<Record<string, string>>): Lack | 
 /** `cluster`: null when no node with quorum has reported it. */
 export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvidence {
   const properties = cluster?.cib?.options.fencing?.properties;
-  const switches = isTrue(properties?.['stonith-enabled'], true) ? (cluster?.cib?.options.switches ?? []) : [];
+  const switches = cluster?.cib?.options.isFencingEnabled === true ? (cluster.cib.options.switches ?? []) : [];
   return {
     constraints: cluster?.cib?.constraints,
     failedProbes: cluster?.forecast?.failedProbes,
@@ -104,5 +97,7 @@ export function gatherEvidence(cluster: PacemakerCluster | null): PacemakerEvide
     ),
     checkFencing: (node) => checkFencing(cluster, node),
     checkTarget: (workload, node, arriving) => checkObservedTarget(cluster, workload, node, arriving),
+    isStartTested: ({ cibId }, node) =>
+      cluster !== null && withCibId(cluster.workloads, [cibId]).some((own) => isStartTested(cluster, own, node)),
   };
 }

@@ -6,13 +6,13 @@ import type { Remedy } from '../finding.ts';
 import type { GuestLack, InstalledAgent, NamedNeed } from '../observation/node-needs.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { withId } from '../pacemaker/lookup.ts';
-import { listNeeds } from '../pacemaker/why-stopped.ts';
 import { GUEST_AGENT, referredToBy, type Workload } from '../pacemaker/workloads.ts';
 import { quote } from '../../shell-word.ts';
 import { withFullStop } from '../../typography.ts';
+import { judgeStart, listPrerequisites } from './pacemaker-starts.ts';
 
 export interface Lack {
-  readonly kind: 'unit' | 'agent' | 'network' | 'memory' | GuestLack['kind'] | NamedNeed['kind'];
+  readonly kind: 'unit' | 'agent' | 'start' | 'network' | 'memory' | GuestLack['kind'] | NamedNeed['kind'];
   /** False: the node may have it, but that could not be read. */
   readonly isKnown: boolean;
   /** One sentence. */
@@ -81,13 +81,8 @@ function checkAgent(target: Target, agent: string): Lack | null {
 }
 
 /** Another resource that starts first may activate a device, or mount a file system. An address does neither. */
-function mayBeProvided({ cluster, workload }: Target): boolean {
-  const scene = { constraints: cluster.cib?.constraints, workloads: cluster.workloads };
-  const needed = new Set([workload]);
-  for (const own of needed)
-    for (const { kind, other } of listNeeds(scene, own, true)) if (kind !== 'apart') needed.add(other);
-  return [...needed].some((other) => other !== workload && !isFloating(other.agent ?? ''));
-}
+const mayBeProvided = ({ cluster, workload }: Target): boolean =>
+  listPrerequisites(cluster, workload).some(({ agent = '' }) => !isFloating(agent));
 
 const NAMED_KINDS: Readonly<Record<string, NamedNeed['kind']>> = {
   Filesystem: 'device',
@@ -237,11 +232,21 @@ export function checkTarget(
   const agent = (container ?? workload).agent ?? '';
   const isRemote = status.nodes.some(({ name, nodeId }) => name === node && nodeId === null);
   const target = { cluster, workload, isRemote, name: cluster.nameOf(node), observation: cluster.observationOf(node) };
+  const start = judgeStart(cluster, workload, node);
   const lacks = [
     checkAgent(target, agent),
     checkNamed(target, agent),
     isFloating(agent) ? checkNetwork(target) : null,
     isGuest(agent) ? checkGuest(target, arriving) : null,
+    typeof start === 'string' ? null : ({ kind: 'start', ...start } as const),
   ].filter((lack) => lack !== null);
   return lacks.find(({ isKnown }) => isKnown) ?? lacks[0] ?? null;
+}
+
+/** False if the node is known to have no more than the agent of the workload, or its unit. */
+export function isStartTested(cluster: PacemakerCluster, workload: Workload, node: string): boolean {
+  const { agent = '' } = workload;
+  const hasOwnCheck =
+    isFloating(agent) || isGuest(agent) || Object.hasOwn(NAMED_KINDS, agent.replace(/^ocf:heartbeat:/, ''));
+  return hasOwnCheck || judgeStart(cluster, workload, node) !== 'untested';
 }

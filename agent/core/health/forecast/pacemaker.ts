@@ -14,7 +14,8 @@ import {
 } from '../pacemaker/workloads.ts';
 import type { Effect } from './effects.ts';
 import { withTies } from './pacemaker-ties.ts';
-import type { Lack, PacemakerEvidence } from './pacemaker-evidence.ts';
+import type { Lack } from './lack.ts';
+import type { PacemakerEvidence } from './pacemaker-evidence.ts';
 
 export interface PacemakerLoss {
   readonly status: PacemakerStatus;
@@ -77,7 +78,14 @@ const hinder = (
   fate: 'stops' | 'unknown',
   reason: string,
   blocker: Blocker,
-): ResourcePrediction => ({ ...prediction, fate, to: [], reason, blocker });
+): ResourcePrediction => ({
+  ...prediction,
+  ...('lack' in blocker && blocker.lack.needsStart && { attempt: { fate: prediction.fate, to: prediction.to } }),
+  fate,
+  to: [],
+  reason,
+  blocker,
+});
 
 type CheckTarget = (workload: Workload, node: string) => Lack | null;
 
@@ -93,6 +101,13 @@ function checkTargets(prediction: ResourcePrediction, spare: readonly string[], 
   return spare.every((node) => check(root, node)?.isKnown === true)
     ? hinder(prediction, 'stops', lack.reason, blocker)
     : hinder(prediction, 'unknown', `${lack.reason} Pacemaker may then try another node.`, blocker);
+}
+
+function markUntested(prediction: ResourcePrediction, evidence: PacemakerEvidence): ResourcePrediction {
+  const { fate, to, workload } = prediction;
+  const isTested =
+    fate !== 'moves' || !isService(workload) || to.every((node) => evidence.isStartTested(workload, node));
+  return isTested ? prediction : { ...prediction, isUntested: true };
 }
 
 /** crm_simulate takes a node down without the request for its shutdown, so it ignores shutdown-lock. Clones and bundles get no lock. */
@@ -253,7 +268,9 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
   const checked = withTies(predictions, transition, scene, spare).map((own) =>
     checkTargets(checkLock(own, failed, lock), spare, checkTarget),
   );
-  const resources = spreadLacks(isShutdown && !loss.isDrained ? markBlocked(checked, scene) : checked, scene);
+  const resources = spreadLacks(isShutdown && !loss.isDrained ? markBlocked(checked, scene) : checked, scene).map(
+    (own) => markUntested(own, evidence),
+  );
   const hopes = [
     ...(assumed.length === 0 ? [] : [`the fencing of ${assumed.join(', ')}`]),
     ...(resources.some(({ to }) => to.length > 0) ? ['each start'] : []),

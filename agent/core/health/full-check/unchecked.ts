@@ -22,6 +22,7 @@ export const UNCHECKED_SUBJECTS: Readonly<Partial<Record<FactName, string>>> = {
   disks: 'free space',
   diskWait: 'disk speed',
   programs: 'versions',
+  pendingCorosync: 'pending updates of Corosync',
   vmSupport: 'machine types, processors and firmware',
   cephFlags: 'Ceph flags',
   treeSettings: 'the files in /etc/pve',

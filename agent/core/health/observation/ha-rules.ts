@@ -9,6 +9,8 @@ export interface AffinityRule {
   readonly sids: readonly string[];
   /** The highest priority first. */
   readonly nodes: readonly { readonly name: string; readonly priority: number }[];
+  /** A negative node affinity: the rule is for all nodes but these. */
+  readonly isNegative?: true;
   /** Only a group has this. It is null for a rule, where each resource has its own. */
   readonly failback: boolean | null;
   /** Why the manager does not apply it; null when it does. */

@@ -1,4 +1,5 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
+import { buildOf, type CorosyncBuild } from '../../conf/builds.ts';
 import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { InterfaceAddress } from '../../tool-output/machine-questions.ts';
 import { withFullStop } from '../../typography.ts';
@@ -54,6 +55,30 @@ export const runsPacemaker = (host: Observation): boolean => runsDaemon(host, 'p
 
 /** The version that the program reports itself. */
 export const corosyncVersionOf = ({ software }: Observation): string | null => valueOf(software)?.corosync ?? null;
+
+/** The build of Corosync 3 that the next start of a node uses. */
+export function installedBuildOf(host: Observation, node?: string): CorosyncBuild | null {
+  const version = corosyncVersionOf(host);
+  if (version === null || corosyncMajorOf(host) !== 3) return null;
+  return { ...(valueOf(host.software)?.builds?.installed ?? buildOf(version)), ...(node !== undefined && { node }) };
+}
+
+/** The build that runs, or would run. An update does not always restart Corosync. */
+export function runningBuildOf(host: Observation, node: string): CorosyncBuild | null {
+  const replaced = valueOf(host.software)?.builds?.replaced;
+  return replaced !== undefined && runsCorosync(host) ? { ...replaced, node } : installedBuildOf(host, node);
+}
+
+/** The builds that will read a new corosync.conf: at the reload, and at the next start. */
+export const listBuilds = (
+  nodes: readonly { readonly name: string; readonly observation: Observation }[],
+): CorosyncBuild[] =>
+  nodes.flatMap(({ name, observation }) => {
+    const installed = installedBuildOf(observation, name);
+    const running = runningBuildOf(observation, name);
+    if (installed === null) return [];
+    return running === null || JSON.stringify(running) === JSON.stringify(installed) ? installed : [running, installed];
+  });
 
 export const proxmoxVersionOf = ({ software }: Observation): string | null => valueOf(software)?.proxmox ?? null;
 

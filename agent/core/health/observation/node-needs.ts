@@ -39,6 +39,21 @@ export interface ResourceSupport {
   readonly network?: { readonly interfaces: readonly string[]; readonly subnets: readonly ConnectedSubnet[] };
 }
 
+/** The result of a test of whether a resource could start on this node. */
+export interface StartCheck {
+  readonly state: 'passed' | 'failed' | 'late';
+  readonly command: string;
+  /** The line that names the cause of a failure. It is empty if the test has printed none. */
+  readonly said?: string;
+  /** The agent is the site's own, so it may need what the sandbox of the test lacks. */
+  readonly isCustom?: true;
+  /** The sandbox has refused something that the test has tried. */
+  readonly isHindered?: true;
+}
+
+/** By the id of a resource. One that has no test, or for which the time did not suffice, has no entry. */
+export type StartChecks = Readonly<Record<string, StartCheck>>;
+
 export const GUEST_NEEDS = ['configuration', 'package', 'storage', 'image', 'machine', 'bridge'] as const;
 
 /** The reason why a node of our agent cannot start a guest. */

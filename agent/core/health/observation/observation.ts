@@ -2,6 +2,7 @@
  * The known facts about one host, as plain JSON without secrets. agent/core/read-host/observation collects it with a shell, and
  * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
+import type { CorosyncBuild } from '../../conf/builds.ts';
 import type { ArmedWatchdog } from '../../conf/facts.ts';
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 import { BUNDLED } from '../../quorum/engine-kind.ts';
@@ -15,12 +16,13 @@ import type { KnetLink, Pause, RingStatistics } from '../../tool-output/read-cma
 import type { Cabling } from '../topology/cabling.ts';
 import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
-import type { GuestSupport, ResourceSupport } from './node-needs.ts';
+import type { GuestSupport, ResourceSupport, StartChecks } from './node-needs.ts';
 import type { Hold } from './hold.ts';
 import type {
   Constraints,
   FailureLog,
   FenceLogins,
+  ReportedFencing,
   ResourceDetails,
   SchedulerForecast,
   StatusDetails,
@@ -55,6 +57,8 @@ export const valueOf = <T>(fact: Fact<T> | undefined): T | null => (fact?.state 
 export interface Software {
   /** The versions that the programs report themselves. */
   readonly corosync: string | null;
+  /** The Corosync that is installed, and the one that still runs if an update has replaced it since. */
+  readonly builds?: { readonly installed: CorosyncBuild; readonly replaced?: CorosyncBuild };
   readonly proxmox: string | null;
   readonly packages: Readonly<Record<string, string>>;
   /** The programs that a rollback timer needs and that are not installed. */
@@ -288,6 +292,7 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly pacemaker: Fact<PacemakerStatus>;
   readonly scheduler?: Fact<SchedulerForecast>;
   readonly resourceSupport?: Fact<ResourceSupport>;
+  readonly startChecks?: Fact<StartChecks>;
   /** Only a node of our agent has it, and only in a cluster with HA guests. */
   readonly guestSupport?: Fact<GuestSupport>;
   readonly pcsd?: Fact<PcsdStates>;
@@ -296,7 +301,7 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   /** It is read only while Pacemaker lists a failure, so it may be older than the status. */
   readonly failureLog?: Fact<FailureLog>;
   /** The recent fencings by Pacemaker that this node has logged. */
-  readonly fencingLog?: Fact<readonly { readonly node: string; readonly atMs: number }[]>;
+  readonly fencingLog?: Fact<readonly ReportedFencing[]>;
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
   /** Only a shell collects these two. */
   readonly sbdDetails?: Fact<SbdDetails>;

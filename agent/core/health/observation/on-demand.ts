@@ -1,4 +1,5 @@
 /** The facts that cost too much to observe all the time. A health check adds them to the observation. */
+import type { CorosyncBuild } from '../../conf/builds.ts';
 import type { MigrationSetting } from '../../conf/datacenter.ts';
 import type { Result } from '../../result.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
@@ -90,6 +91,8 @@ export interface OnDemandValues {
   /** How long the disk of the cluster's data takes for a write, and a sentence on how that was measured. */
   readonly diskWait: { readonly folder: string; readonly ms: number; readonly how: string };
   readonly programs: Pick<Versions, 'kernel' | 'qemu' | 'system'>;
+  /** The update that the package lists offer. Asked only where corosync.conf is not ready for Corosync 3.2. */
+  readonly pendingCorosync: CorosyncBuild;
   /** A sentence on how a hanging /etc/pve showed. Absent when it answers. */
   readonly treeHang: string;
   readonly treeSettings: {
@@ -100,7 +103,7 @@ export interface OnDemandValues {
     /** The servers and networks of storage.cfg and ceph.conf. */
     readonly storages: readonly { readonly name: string; readonly address: string }[];
   };
-  /** The files of /etc/pve that our services on this node read: those with errors, as clauses, and its VMs. */
+  /** The files of /etc/pve that the services on this node read: those with errors, as clauses, and the VMs of our agent. */
   readonly treeFiles: {
     readonly faulty: readonly { readonly path: string; readonly faults: readonly string[] }[];
     readonly vms: readonly VmFacts[];

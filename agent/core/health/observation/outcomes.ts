@@ -1,5 +1,6 @@
 /** The facts by which the checks measure outcomes directly. They are missing in older captures and recordings. */
 import type { Transfers } from '../../conf/datacenter.ts';
+import type { GuestLock } from '../../tool-output/guest-locks.ts';
 import type { HostNames } from '../../tool-output/host-names.ts';
 import type { PeerLogin } from '../../tool-output/peer-logins.ts';
 import type { PmxcfsView } from '../../tool-output/proxmox-members.ts';
@@ -17,8 +18,18 @@ export interface ResetLog {
   readonly resets: readonly { readonly atMs: number; readonly line: string }[];
   /** The orderly shutdowns and reboots of this node. */
   readonly shutdownsMs: readonly number[];
+  /** The times at which this node has got its HA lock. Missing in older recordings. */
+  readonly locksMs?: readonly number[];
   /** The nodes that this node has fenced as the HA manager. It also fences a node that was shut down with HA guests. */
   readonly fencings: readonly { readonly node: string; readonly atMs: number }[];
+}
+
+/** All times are milliseconds since 1970. */
+export interface Boots {
+  /** The start of the first process. */
+  readonly initMs?: number;
+  /** The times of the first and the last line of each earlier boot in the journal, the oldest first. */
+  readonly past: readonly { readonly beginMs: number; readonly endMs: number }[];
 }
 
 export interface OutcomeValues {
@@ -40,7 +51,10 @@ export interface OutcomeValues {
   readonly guestOwners: Readonly<Record<string, string>>;
   /** By the ID of a guest in the error state of HA. It is collected only once there is such a guest. */
   readonly failedTasks: Readonly<Record<string, FailedTask>>;
+  /** Of the guests of this node. */
+  readonly guestLocks: readonly GuestLock[];
   readonly resetLog: ResetLog;
+  readonly boots: Boots;
   readonly transfers: Transfers;
   readonly peerLogins: readonly PeerLogin[];
   readonly sshServer: SshServer;

@@ -32,6 +32,17 @@ interface Ban {
   readonly isPromotedOnly: boolean;
 }
 
+/** A fencing that Pacemaker reports as successful. */
+export interface ReportedFencing {
+  readonly node: string;
+  /** Its end, in milliseconds since 1970. */
+  readonly atMs: number;
+  /** The node that has run the fence agent. */
+  readonly executor?: string;
+  /** stonith_admin has asked for it, as `pcs stonith fence` does, and not the cluster itself. */
+  readonly isRequested?: true;
+}
+
 export interface StatusDetails {
   readonly bans?: readonly Ban[];
   /** The fail counts that have reached migration-threshold. */
@@ -53,7 +64,7 @@ export interface StatusDetails {
   /** The last fencing of each offline node, if a device has carried it out. The node may have returned and stopped since. */
   readonly fenced?: readonly { readonly node: string; readonly atMs: number }[];
   /** Every fencing in the history that a device or a watchdog has carried out, the newest first. */
-  readonly fencings?: readonly { readonly node: string; readonly atMs: number }[];
+  readonly fencings?: readonly ReportedFencing[];
   /** The nodes for which a fencing action is still running. */
   readonly beingFenced?: readonly string[];
   /** stop-all-resources is set. */

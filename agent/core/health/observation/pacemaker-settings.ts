@@ -35,6 +35,8 @@ export interface CibSettings {
   readonly switches?: readonly Switch[];
   /** The resources whose monitor operations are all disabled, with the ids of these. */
   readonly disabledMonitors?: readonly { readonly resource: string; readonly operations: readonly string[] }[];
+  /** The resources without an enabled, recurring monitor operation. A promoted instance needs one of its own. */
+  readonly withoutMonitor?: Readonly<Record<'started' | 'promoted', readonly string[]>>;
   readonly exclusions?: Exclusions;
   /** By the id of each resource with a floating address. It has one entry for each interface that its rules may choose. */
   readonly floating?: Readonly<Record<string, readonly Floating[]>>;

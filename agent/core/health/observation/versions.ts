@@ -4,10 +4,6 @@ import type { Dialect } from '../../conf/index.ts';
 /** The software that manages a cluster without our agent. */
 export type AdoptedManager = 'proxmox' | 'pacemaker' | 'plain';
 
-/** `Corosync Cluster Engine, version '3.1.7'` (as recorded; 1.x and 2.x print the same line). */
-export const corosyncVersion = (output: string): string | null =>
-  /Corosync Cluster Engine, version '([^']+)'/.exec(output)?.[1] ?? null;
-
 /** `pve-manager/8.2.4/faa83925c9641325 (running kernel: 6.8.8-2-pve)`. */
 export const proxmoxVersion = (output: string): string | null => /^pve-manager\/([^/\s]+)/m.exec(output)?.[1] ?? null;
 

@@ -22,7 +22,7 @@ export interface Workload extends PacemakerResource {
 export const referredToBy = lookUpBy(({ ids }: Workload) => ids);
 export const withCibId = lookUpBy(({ cibId }: Workload) => cibId);
 
-const toCibId = (id: string): string => id.replace(':', '-');
+export const toCibId = (id: string): string => id.replace(':', '-');
 
 function describeBundle(id: string, parts: readonly PacemakerResource[]): Workload | [] {
   const inner = parts.filter(({ purpose }) => purpose === undefined);

@@ -73,15 +73,22 @@ function describeTolerance({ facts, health }: ShownCluster): string | null {
 }
 
 /** What a check without a fault does not cover. */
-function describeLimit(id: CheckId, problems: readonly Problem[], cluster: ShownCluster): string | null {
+function describeLimit(
+  { answer, id, results }: Check,
+  problems: readonly Problem[],
+  cluster: ShownCluster,
+): string | null {
   const notes = problems.map(({ finding }) => finding);
   if (id === 'quorum') return describeTolerance(cluster);
+  if (id === 'reboot' && answer === 'off') return results.findLast(({ message }) => message)?.message ?? null;
   if (id === 'recovery') return describeUnprotected(notes);
   return notes.find(({ fault }) => fault === 'dependency-off')?.lead ?? null;
 }
 
 /** The checks know only the guests that HA manages or that a node reports. A node that is silent or out reports none. */
-function listUnseenGuests({ facts, guests = [], workloads = [] }: ShownCluster): string[] {
+function listUnseenGuests({ facts, guests = [], workloads = [] }: ShownCluster): readonly string[] {
+  // Only the page has a list of all guests.
+  if (guests.length === 0) return facts.unseenGuests ?? [];
   const placed = new Set(workloads.map(({ id }) => id));
   const seen = facts.nodes.flatMap(({ hasReported, isOff, name, state }) =>
     isOff || (hasReported && state === 'member') ? name : [],
@@ -99,7 +106,9 @@ function explainUnknown({ results }: Check, cluster: ShownCluster): string | nul
   );
   if (!cluster.facts.reporter.isLive) return null;
   if (out.length > 0) return `Cannot be checked without ${listNames(out)}.`;
-  if (subjects.length > 0) return `Not verified for ${listNames(subjects)}.`;
+  const reasons = new Set(unknown.map(({ isUnmonitored, message }) => (isUnmonitored ? ` ${message}` : '')));
+  if (subjects.length > 0)
+    return `Not verified for ${listNames(subjects)}.${reasons.size === 1 ? [...reasons].join() : ''}`;
   return cluster.health.level === 'read-only' ? 'Cannot be checked without quorum.' : (unknown[0]?.message ?? null);
 }
 
@@ -129,7 +138,7 @@ export function listCheckRows(cluster: ShownCluster, all: readonly Problem[], op
           ? `Same cause as in ${CHECK_TITLES[homeOf(faults[0])]}.`
           : state === 'unknown'
             ? doubt && nameGuests(doubt, cluster.guests ?? [])
-            : describeLimit(id, problems, cluster);
+            : describeLimit(check, problems, cluster);
     const times = [...check.results.map(({ measuredMs }) => measuredMs), cluster.asOfMs].flatMap((ms) => ms ?? []);
     const measuredMs = state === 'passed' && times.length > 0 ? Math.min(...times) : null;
     return {

@@ -1,6 +1,15 @@
 /** Turns each cause of the verdict into a problem, which has a cause, effects and an action. Pure. */
 import { isAbsence, listByHarm } from '../causes.ts';
-import { findingKey, HARMS, withEffects, type CheckId, type Finding, type Port, type Quote } from '../finding.ts';
+import {
+  findingKey,
+  HARMS,
+  listCauseSentences,
+  withEffects,
+  type CheckId,
+  type Finding,
+  type Port,
+  type Quote,
+} from '../finding.ts';
 import { isDoubleStart } from '../harms.ts';
 import { describeNodes } from './alarm.ts';
 import { describeHarm, describeLoss } from './effects.ts';
@@ -34,10 +43,6 @@ export interface Problem {
   readonly ports: readonly Port[];
   readonly workloads: readonly string[];
 }
-
-/** The text of the cause omits the harm, because the alarm and the effects already state it. */
-const describeCause = (found: Finding): string[] =>
-  distinct([found.cause ?? found.lead, ...(found.detail ? [found.detail] : [])]);
 
 /** Returns true for an effect that would only repeat the cause or the alarm. */
 const isRepetition = (effect: Finding): boolean =>
@@ -79,7 +84,7 @@ function toProblem(finding: Finding, cluster: ShownCluster): Problem {
     tone: isError ? 'bad' : worst.severity === 'info' ? 'quiet' : 'warn',
     isFailure: worst.severity !== 'info' && HARMS.some((harm) => harm === worst.impact),
     brief: nameGuests(isOfAbsent ? describeNodes(absent).join(' ') : (finding.cause ?? finding.lead), guests),
-    cause: nameGuests((isOfAbsent ? absences : [finding]).flatMap(describeCause).join(' '), guests),
+    cause: nameGuests((isOfAbsent ? absences : [finding]).flatMap(listCauseSentences).join(' '), guests),
     ...(times.length > 0 && { sinceMs: Math.min(...times) }),
     quotes: [...new Map(withEffects(finding).flatMap(({ quote }) => (quote ? [[quote.text, quote]] : []))).values()],
     effects: listEffects(finding, worst, names, cluster).map((effect) => nameGuests(effect, guests)),

@@ -6,6 +6,7 @@ import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/
 import { describeGap, findCoverage, type Coverage } from '../checks/fence-coverage.ts';
 import { findPacemaker, readLiveCib } from '../cluster/pacemaker.ts';
 import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import { whyUnmonitored } from '../pacemaker/monitoring.ts';
 import type { StoppedGroup } from '../presenter/stopped-groups.ts';
 import { listOffGuests, listOffResources } from './switched-off.ts';
 
@@ -14,6 +15,8 @@ interface NodeResource {
   readonly id: string;
   /** `promoted`, `unmanaged`, or a state such as `starting`; null while it simply runs. */
   readonly note: string | null;
+  /** Why its state on this node is only the last one that Pacemaker has seen, as a sentence. */
+  readonly doubt?: string;
 }
 
 export interface NodeServices {
@@ -67,6 +70,8 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
   const { observationOf } = findPacemaker(assessment.facts) ?? {};
   const describe = (status: PacemakerStatus, name: string, observation: Observation | null): NodeServices => {
     const { state } = status.nodes.find((node) => node.name === name) ?? {};
+    const observe = (node: string): Observation | null =>
+      node === name ? observation : (observationOf?.(node) ?? null);
     const resources = placements.flatMap(({ id, nodes, promotedOn }): NodeResource | [] => {
       const resource = status.resources.find((candidate) => candidate.id === id);
       if (!nodes.includes(name) || resource?.isFenceDevice === true) return [];
@@ -76,10 +81,10 @@ function describePacemaker(assessment: Assessment, main: PacemakerStatus, placem
         resource?.isManaged === false && (resource.unmanagedOn?.includes(name) ?? true) && !status.isPaused
           ? 'unmanaged'
           : null;
-      return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged) };
+      const doubt =
+        resource && change === null && whyUnmonitored({ cib, status, observationOf: observe }, resource, name);
+      return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged), ...(doubt && { doubt }) };
     });
-    const observe = (node: string): Observation | null =>
-      node === name ? observation : (observationOf?.(node) ?? null);
     return {
       role: null,
       mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,

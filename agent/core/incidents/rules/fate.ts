@@ -1,4 +1,5 @@
 /** Finds what befell a node itself when it was parted from the others: it was stopped, died, stood still, or was reset. */
+import { withUpgrade } from './upgrades.ts';
 import type { Entry } from '../log-file.ts';
 import type { Silence } from '../timeline/coverage.ts';
 import { isStart, SAME_MOMENT_MS, type View } from '../timeline/splits.ts';
@@ -118,6 +119,11 @@ function resetAfterStop(timeline: Timeline, node: string, fromMs: number, toMs: 
   return reason?.causes.includes('fenced') === true ? reason : null;
 }
 
+function explainRefusal(timeline: Timeline, daemon: string, lines: Lines<'bad-config'>): Reason {
+  const reason = reasons.badConfig(daemon, lines);
+  return /Could not open \S*authkey/.test(lines[0].sign.why) ? withUpgrade(timeline, [lines[0].node], reason) : reason;
+}
+
 /** Says why a daemon has died, from the lines on its death and on memory. */
 export function deathOf(
   timeline: Timeline,
@@ -125,7 +131,7 @@ export function deathOf(
   lines: Lines<'died' | 'out-of-memory' | 'bad-config'>,
 ): Reason {
   const refusals = lines.filter((line): line is Entry<'bad-config'> => line.sign.kind === 'bad-config');
-  if (hasLines(refusals)) return reasons.badConfig(daemon, refusals);
+  if (hasLines(refusals)) return explainRefusal(timeline, daemon, refusals);
   // Corosync's own last line says more than systemd's.
   const { sign, node, program, timeMs } =
     lines.find((line) => line.sign.kind === 'died' && line.sign.how.includes('assert')) ?? lines[0];
@@ -151,7 +157,7 @@ export function findRefusal(
     .find('bad-config', node, fromMs, toMs)
     .filter(({ sign }) => sign.daemon === 'engine' || engine === 'engine');
   if (!hasLines(lines) || told.evidence.includes(lines[0])) return null;
-  return reasons.badConfig(lines[0].sign.daemon === 'engine' ? engine : 'pmxcfs', lines);
+  return explainRefusal(timeline, lines[0].sign.daemon === 'engine' ? engine : 'pmxcfs', lines);
 }
 
 function ended(

@@ -1,4 +1,5 @@
 /** Finds why running nodes did not reach each other: a cut, another key, or another corosync.conf. */
+import { withUpgrade } from './upgrades.ts';
 import type { DownLink } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
@@ -183,7 +184,8 @@ export function keyReason(
   const own = packets.filter(({ entry, sender }) => entry.node === node || sender === node);
   const partners = new Set(own.map(({ entry, sender }) => (entry.node === node ? sender : entry.node)));
   const lines = own.map(({ entry }) => entry);
-  if (hasLines(lines) && (partners.has(null) || partners.size * 2 > others.length)) return reasons.wrongKey(lines);
+  if (hasLines(lines) && (partners.has(null) || partners.size * 2 > others.length))
+    return withUpgrade(timeline, [node], reasons.wrongKey(lines));
   const unnamed = packets.filter(({ sender }) => sender === null || !timeline.roster.names.includes(sender));
   const complainers = new Set(unnamed.map(({ entry }) => entry.node));
   const isOnlySuspect =

@@ -83,6 +83,13 @@ export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silen
 
 const OF_DATABASE = /memdb|config\.db/;
 
+export const DOWNGRADE =
+  'Install the previous Corosync package on that node, and restart its cluster services. Then move the cluster to encrypted knet with the quick fix under Configuration, and upgrade again.';
+
+/** The messages of a build without udpu, or without unencrypted traffic (exec/totemconfig.c, exec/util.c). Older lists begin with "none" or "udpu". */
+const OF_NEW_BUILD =
+  /Invalid transport type\. Should be knet|compiled to require|Invalid (?:cipher|hash) type\. Should be (?:aes|md5|sha)/;
+
 function startRemedy(daemon: string, toolError: string): string {
   if (toolError.includes('not assigned to this host'))
     return 'Give the node its former address back, or start Repair from the Health panel of the app to put the new address into corosync.conf on all nodes.';
@@ -107,8 +114,8 @@ function startRemedy(daemon: string, toolError: string): string {
 
 export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({
   causes: [OF_DATABASE.test(evidence[0].sign.why) ? 'disk' : 'bad-config'],
-  text: `its ${daemon} refused to start (${evidence[0].sign.why})`,
-  remedy: startRemedy(daemon, evidence[0].sign.why),
+  text: `its ${daemon} refused to start (${evidence[0].sign.why})${OF_NEW_BUILD.test(evidence[0].sign.why) ? ', because Corosync 3.2 requires encrypted knet' : ''}`,
+  remedy: OF_NEW_BUILD.test(evidence[0].sign.why) ? DOWNGRADE : startRemedy(daemon, evidence[0].sign.why),
   evidence,
 });
 

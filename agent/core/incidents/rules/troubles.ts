@@ -1,4 +1,5 @@
 /** Finds what went wrong on a node without a change of the ring, or where the logs do not show that change. */
+import { withUpgrade } from './upgrades.ts';
 import { lowerFirst } from '../../typography.ts';
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
@@ -247,13 +248,20 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
         plural: 'their sender has a different key or cipher',
         remedy: `Find the sender, which may belong to another cluster. If it is a node of this cluster: ${lowerFirst(reasons.wrongKey(lines).remedy ?? '')}`,
       };
-      return [episodeOf(nodes, { beginMs, endMs: lastEnd(run) }, `${listed(nodes)} could not decrypt packets`, reason)];
+      return [
+        episodeOf(
+          nodes,
+          { beginMs, endMs: lastEnd(run) },
+          `${listed(nodes)} could not decrypt packets`,
+          withUpgrade(timeline, nodes, reason),
+        ),
+      ];
     }
     const effect =
       alone.length > 0 || nodes.length === 1
         ? `${listed(nodes)} could not join the cluster`
         : `${listed(nodes)} could not communicate with each other`;
-    return [episodeOf(nodes, { beginMs, endMs }, effect, reasons.wrongKey(lines))];
+    return [episodeOf(nodes, { beginMs, endMs }, effect, withUpgrade(timeline, nodes, reasons.wrongKey(lines)))];
   });
   const odd = timeline.all('version').filter((entry) => !covered(oddNodeOf(timeline, entry), entry.timeMs));
   const versions = runsOf(odd, 120_000, (entry) => oddNodeOf(timeline, entry)).map(

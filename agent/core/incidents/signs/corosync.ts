@@ -2,6 +2,7 @@
  * The messages of Corosync (exec/totemsrp.c, main.c, cmap.c, cfg.c, votequorum.c, vsf_quorum.c), of knet (libknet/threads_*.c,
  * host.c), and of corosync-qdevice (qdevices/qdevice-net-*.c, qnetd-*.c).
  */
+import { isAtLeast } from '../../conf/builds.ts';
 import { idsIn, mark, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** knet assumes this size until it has measured one (libknet/threads_pmtud.c), less the headers of encryption. */
@@ -80,7 +81,11 @@ export const COROSYNC: readonly Pattern[] = [
       ...(threshold !== '' && { tokenMs: Number(threshold) / 0.8 }),
     }),
   ],
-  [/Corosync Cluster Engine .*(?:starting up|started and ready)/, { kind: 'start', daemon: 'engine' }],
+  [
+    /Corosync Cluster Engine ([\d.]*).*(?:starting up|started and ready)/,
+    (version) => ({ kind: 'start', daemon: 'engine', ...(isAtLeast(version, '3.2') && { newVersion: version }) }),
+  ],
+  [/Corosync built-in features:.* unencrypted/, mark('encryption-optional')],
   [/Another Corosync instance is already running/, { kind: 'second-copy', daemon: 'engine' }],
   [
     /Node was shut down by a signal|Unloading all Corosync service engines|Cluster Engine exiting (?:normally|with status 0 )/,
@@ -98,7 +103,7 @@ export const COROSYNC: readonly Pattern[] = [
     trigger('reload-refused'),
   ],
   [
-    /((?:parse error in config|No interfaces defined|failed to parse node address|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodeid \d+ appears twice|Nodes? for link \d+ have different IP families).{0,120})/,
+    /((?:parse error in config|Invalid transport type|corosync is compiled to require|No interfaces defined|failed to parse node address|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodeid \d+ appears twice|Nodes? for link \d+ have different IP families).{0,120})/,
     (why) => ({ kind: 'bad-config', daemon: 'engine', why: withoutEnd(why) }),
   ],
   [/Cluster Engine exiting with status (7|8|18)\b/, refusalOf],

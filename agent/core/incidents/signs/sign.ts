@@ -20,6 +20,7 @@ export type Mark =
   | 'bwlimit'
   | 'witness'
   | 'virtual'
+  | 'encryption-optional'
   | 'multicast';
 
 export type Sign =
@@ -79,7 +80,8 @@ export type Sign =
   /** knet cannot measure the MTU of some path. */
   | { kind: 'no-mtu' }
   | { kind: 'stall'; daemon: Daemon; ms: number; tokenMs?: number }
-  | { kind: 'start'; daemon: Daemon; isBundled?: boolean; id?: number }
+  /** `newVersion`: that of a Corosync from 3.2 on. */
+  | { kind: 'start'; daemon: Daemon; isBundled?: boolean; id?: number; newVersion?: string }
   /** The start before it was that of a second copy, which has given up. */
   | { kind: 'second-copy'; daemon: Daemon }
   | { kind: 'stop'; daemon: Daemon }

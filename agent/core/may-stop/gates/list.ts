@@ -4,6 +4,7 @@ import { withoutFullStop } from '../../typography.ts';
 import { fact } from '../reasons.ts';
 import { backups } from './backups.ts';
 import { ceph } from './ceph.ts';
+import { corosyncRestart, corosyncUpdate } from './corosync.ts';
 import { drbd } from './drbd.ts';
 import type { AskedNode, Gate, GateFinding, Judged } from './gate.ts';
 import { locks } from './locks.ts';
@@ -12,7 +13,18 @@ import { removals } from './removals.ts';
 import { replication } from './replication.ts';
 import { repositories } from './repositories.ts';
 
-const LIST = { ceph, drbd, backups, replication, locks, packages, repositories, removals };
+const LIST = {
+  ceph,
+  drbd,
+  backups,
+  replication,
+  locks,
+  packages,
+  repositories,
+  removals,
+  corosyncRestart,
+  corosyncUpdate,
+};
 
 type Id = keyof typeof LIST;
 type Told = { [One in Id]: Awaited<ReturnType<(typeof LIST)[One]['ask']>> };

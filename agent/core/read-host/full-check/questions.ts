@@ -4,12 +4,15 @@
  */
 import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
+import { SECTION_LAYOUT_SCRIPT } from '../../guests/conf/proxmox-sections.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import { formatLookups, hangScript } from '../../tool-output/machine-questions.ts';
 import type { Question, Answers } from '../../tool-output/sections.ts';
 import { forwardingScript } from '../../tool-output/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../tool-output/vm-support.ts';
 import { quoteAll } from '../../shell-word.ts';
+import { listUpgradeWarnings } from '../../conf/upgrade.ts';
+import { PENDING_SHELL } from '../../updates/corosync-builds.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { listNetworkQuestions } from './network-questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
@@ -26,6 +29,8 @@ export interface Subject {
   readonly members: readonly ListedNode[];
   readonly hasAgent: boolean;
   readonly usesCorosync: boolean;
+  /** Its corosync.conf, where that is known. */
+  readonly conf?: string | null;
   /** Also read the routes and the firewall. */
   readonly mayHaveLinkDown?: boolean;
 }
@@ -38,6 +43,7 @@ const CEPH_S = 15;
 
 const TIMING: Readonly<Record<string, Pick<Question, 'endsBefore' | 'seconds'>>> = {
   retransmits: { endsBefore: 'disk-after' },
+  'pending-corosync': { seconds: 30 },
   ceph: { seconds: CEPH_S + 2 },
 };
 
@@ -106,13 +112,16 @@ exit 0`;
 
 /** The kernel caches files, but passes statfs(2) on to pmxcfs. The parts are separated by form feeds. A line may be indented. */
 // shellcheck allow SC2010: It only counts names that are numbers.
-const TREE = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
+const treeScript = (
+  hasAgent: boolean,
+): string => `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
 exec 2>/dev/null
 lines() { tr '\\r' '\\n' < "$1" | LC_ALL=C grep -aE "^[^#;a-z]*($2)"; }
 ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
 printf '\\f'; lines storage.cfg '[a-z][a-z0-9-]*[[:space:]]*:|server|portal|monhost|disable'
 printf '\\f'; lines ceph.conf '[[].*][[:space:]]*$|(public|cluster)[[:space:]_-]+network'
 printf '\\f'; lines datacenter.cfg migration
+printf '\\f'; ${hasAgent ? ':' : SECTION_LAYOUT_SCRIPT}
 exit 0`;
 
 /** The files that our services on this node read. The passwords in them stay on the node. */
@@ -145,7 +154,7 @@ export const listLinkAddresses = ({ members }: Subject): string[][] =>
   ].map((ends) => ends.flatMap(({ address }) => (familyOf(address) === null ? [] : address)));
 
 export function questionsFor(subject: Subject): Question[] {
-  const { hasAgent, members, usesCorosync } = subject;
+  const { conf, hasAgent, members, usesCorosync } = subject;
   const words = members.flatMap(({ addresses, name }) => [name, ...addresses.map(({ address }) => address)]);
   const names = [...new Set(words)].filter((word) => familyOf(word) === null && /^\w[\w.-]*$/.test(word));
   const commands = {
@@ -162,12 +171,13 @@ export function questionsFor(subject: Subject): Question[] {
     disks: DISKS,
     'disk-times': diskTimes(hasAgent),
     versions: VERSIONS_SCRIPT,
+    'pending-corosync': usesCorosync && conf && listUpgradeWarnings(conf).length > 0 ? PENDING_SHELL : ':',
     'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
     'disk-after': DISK_COUNTERS,
     ceph: leftFlagsScript(CEPH_S),
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
     'tree-waits': TREE_WAITS,
-    tree: TREE,
+    tree: treeScript(hasAgent),
     files: hasAgent ? FILES : ':',
     'proxmox-backups': hasAgent ? ':' : BACKUPS_SCRIPT,
     'proxmox-replication': hasAgent ? ':' : REPLICATION_SCRIPT,

@@ -6,6 +6,7 @@ import { cmapOf } from '../../conf/index.ts';
 import { differingSettings, readBackBundled } from '../../engine/read-back.ts';
 import { storageServers } from '../../firewall/rules/service-flows.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
+import { findIgnoredLines } from '../../guests/conf/proxmox-sections.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
 import { needsOfFile, vmSettings } from '../../guests/conf/vm-settings.ts';
@@ -25,6 +26,7 @@ import { forbiddingSetting } from '../../tool-output/ssh-forwarding.ts';
 import { readVmSupport } from '../../tool-output/vm-support.ts';
 import { messageOf } from '../../result.ts';
 import { lowerFirst } from '../../typography.ts';
+import { readPending } from '../../updates/corosync-builds.ts';
 import { readVersions } from '../../updates/versions.ts';
 import { readNetwork } from './network-questions.ts';
 import { readBackups, readReplication } from './proxmox-jobs.ts';
@@ -57,6 +59,8 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
     pauses: readLoggedPauses(log),
     ageS: Number.parseInt(text('pmxcfs-runs-for'), 10) || null,
   });
+  // A capture of an earlier release lacks this part.
+  const layouts = text('tree').split('\f')[4];
   return {
     ...observation,
     clockOffset: clock === null ? unreadable(whyNoClock, atMs) : known(clock, atMs),
@@ -73,6 +77,7 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
         ? knownOrAbsent(readWait(null), atMs)
         : read('disk-times', 'sync', readWait),
     programs: read('versions', 'sh', readVersions),
+    ...(answers.has('pending-corosync') && { pendingCorosync: read('pending-corosync', 'sh', readPending) }),
     treeHang: knownOrAbsent(treeHangOf(answers), atMs),
     treeSettings: read('tree', 'stat', readTreeSettings),
     forwardingBan: read('forwarding', 'sshd', forbiddingSetting),
@@ -86,6 +91,7 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
           vmSupport: read('vm-support', 'sh', readVmSupport),
         }
       : {
+          ...(layouts !== undefined && { treeFiles: known(readLayouts(layouts), atMs) }),
           backups: read('proxmox-backups', 'grep', readBackups),
           failedReplication: read('proxmox-replication', 'cat', readReplication),
         }),
@@ -155,6 +161,11 @@ function readTreeFiles(texts: ReadonlyMap<string, string>): OnDemandValues['tree
     .map(([path, text]) => ({ path, faults: faultsOfFile(path, text, texts.get(fileBehind(path) ?? '') ?? '') }))
     .filter(({ faults }) => faults.length > 0);
   return { faulty, vms: readVms(texts) };
+}
+
+function readLayouts(answer: string): OnDemandValues['treeFiles'] {
+  const all = [...readFiles(answer, '')].map(([path, layout]) => ({ path, faults: findIgnoredLines(path, layout) }));
+  return { faulty: all.filter(({ faults }) => faults.length > 0), vms: [] };
 }
 
 function treeHangOf(answers: Answers): string | null {

@@ -1,5 +1,5 @@
 /** Reads Pacemaker's fencings from the journal, which keeps them when the fencing history is cleaned up or all nodes stop. Pure. */
-import type { PastEvent } from '../../health/finding.ts';
+import type { ReportedFencing } from '../../health/observation/pacemaker-facts.ts';
 import { RECENT_DAYS } from '../../health/past-events.ts';
 import { PACEMAKER } from '../../incidents/signs/pacemaker.ts';
 import { firstSign } from '../../incidents/signs/sign.ts';
@@ -11,10 +11,15 @@ journalctl -q --since=-${RECENT_DAYS}d -o short-unix -t pacemaker-fenced -t ston
   grep -aE 'Operation .?(reboot|off).? (targeting|of) .*: OK' | tail -n 200 | cut -c 1-240`;
 
 /** A node that an administrator has confirmed as off does not count. */
-export const readFencingLog = (text: string): PastEvent[] =>
-  [...text.matchAll(/^(\d+\.\d+) \S+ \S+: (.*)$/gm)].flatMap(([, seconds, message = '']) => {
-    const sign = firstSign(PACEMAKER, message);
-    return sign?.kind === 'fence' && sign.state === 'done' && typeof sign.peer === 'string'
-      ? { node: sign.peer, atMs: Math.round(Number(seconds) * 1000) }
-      : [];
+export const readFencingLog = (text: string): ReportedFencing[] =>
+  [...text.matchAll(/^(\d+\.\d+) \S+ \S+: (.*)$/gm)].flatMap(([, seconds, output = '']) => {
+    const sign = firstSign(PACEMAKER, output);
+    if (sign?.kind !== 'fence' || sign.state !== 'done' || typeof sign.peer !== 'string') return [];
+    const executor = / (?:by|on) ([\w.-]+) for /.exec(output)?.[1];
+    return {
+      node: sign.peer,
+      atMs: Math.round(Number(seconds) * 1000),
+      ...(executor !== undefined && { executor }),
+      ...(sign.client !== undefined && { isRequested: true as const }),
+    };
   });

@@ -10,6 +10,7 @@ import {
   type Reading,
 } from '../../health/observation/observation.ts';
 import { hasSettled } from '../../health/observation/settled.ts';
+import { ASK_GUEST_LOCKS, isLeftOver, readGuestLocks } from '../../tool-output/guest-locks.ts';
 import { HOST_NAMES_SHELL, readHostNames } from '../../tool-output/host-names.ts';
 import { PEER_LOGINS_SHELL, readPeerLogins } from '../../tool-output/peer-logins.ts';
 import { isMoving, readManager, runsLrm } from '../../tool-output/proxmox-ha.ts';
@@ -23,6 +24,7 @@ import { MIGRATION_LOG_SHELL, readFailingMigrations } from '../../tool-output/pr
 import { FAILED_TASKS_SHELL, listAskedGuests, readFailedTasks } from '../../tool-output/proxmox-tasks.ts';
 import { textOf } from '../../tool-output/sections.ts';
 import { SSH_SERVER_SHELL, readSshServer } from '../../tool-output/ssh-server.ts';
+import { areBootsDue, BOOTS_SHELL, readBoots } from './boots.ts';
 import type { ScheduledQuestion } from './pacemaker-questions.ts';
 import { HA_TIES_SHELL, readGuestMeans, readHaTies } from './proxmox-needs.ts';
 import { HA_RULES_SHELL, readHaRuleFiles } from './proxmox-rules.ts';
@@ -123,6 +125,14 @@ const isMigrationLogDue: ScheduledQuestion['isDue'] = ({ answers, last, nowMs })
 const TRANSFERS_SHELL = `[ -e /etc/pve/datacenter.cfg ] || exit 0
 sed -nE '/^[[:space:]]*(migration|replication)/p' /etc/pve/datacenter.cfg`;
 
+/** The finding about the guests of a former node must go soon after their files were moved or deleted. */
+function ownersInterval({ guestOwners, pmxcfsView }: Observation): number {
+  const view = valueOf(pmxcfsView);
+  if (view === null) return SLOW_S;
+  const isMember = (owner: string): boolean => owner === view.nodeName || view.nodes.some(({ name }) => name === owner);
+  return Object.values(valueOf(guestOwners) ?? {}).every(isMember) ? SLOW_S : 10;
+}
+
 const COSTLY = { isExpensive: true, seconds: 12 } as const;
 
 export const OUTCOME_QUESTIONS = [
@@ -139,7 +149,7 @@ export const OUTCOME_QUESTIONS = [
     name: 'guest-owners',
     command: 'cat /etc/pve/.vmlist',
     after: ['guests', 'pmxcfs'],
-    everyS: SLOW_S,
+    everyS: ownersInterval,
     needs: 'pmxcfs',
   },
   { name: 'tree-transfers', command: TRANSFERS_SHELL, after: ['pmxcfs', 'services'], everyS: 60, needs: 'pmxcfs' },
@@ -151,6 +161,14 @@ export const OUTCOME_QUESTIONS = [
     command: HA_TIES_SHELL,
     after: ['pmxcfs'],
     everyS: tiesInterval,
+    needs: 'pmxcfs',
+  },
+  {
+    ...COSTLY,
+    name: 'tree-guest-locks',
+    command: ASK_GUEST_LOCKS,
+    after: ['guests'],
+    everyS: ({ guestLocks }: Observation) => (valueOf(guestLocks)?.some(isLeftOver) ? 10 : 60),
     needs: 'pmxcfs',
   },
   {
@@ -181,6 +199,7 @@ export const OUTCOME_QUESTIONS = [
     isDue: isMigrationLogDue,
   },
   { ...COSTLY, name: 'reset-log', command: RESET_LOG_SHELL, after: [], needs: 'proxmox', isDue: isResetLogDue },
+  { ...COSTLY, name: 'boots', command: BOOTS_SHELL, after: [], isDue: areBootsDue },
 ] as const;
 
 const listStarts = (status: string): string[] =>
@@ -209,12 +228,14 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     failingMigrations: read('migration-log', readFailingMigrations),
     haStarts: read('ha-manager', listStarts),
     guestOwners: read('guest-owners', readGuestOwners),
+    guestLocks: read('tree-guest-locks', readGuestLocks),
     transfers: read('tree-transfers', readTransfers),
     peerLogins: read('peer-logins', readPeerLogins),
     sshServer: read('ssh-server', readSshServer),
     hostNames: read('host-names', readHostNames),
     unitLogs: read('unit-log', readUnitLogs),
     resetLog: read('reset-log', readResetLog),
+    boots: read('boots', readBoots),
     failedTasks: read('failed-task-log', readFailedTasks),
   };
 }

@@ -7,6 +7,7 @@ import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
 import { FAILURE_LOG_SHELL } from './failure-log.ts';
 import { FENCING_LOG_SHELL } from './fencing-log.ts';
+import { START_CHECKS_S, START_CHECKS_SHELL } from './start-checks.ts';
 
 interface Schedule {
   readonly answers: ReadonlyMap<string, Answer & { readonly atMs?: number }>;
@@ -25,6 +26,13 @@ const isDc = ({ engine, pacemaker }: Observation): boolean => {
   return status?.nodes.find(({ name }) => name === status.dc)?.nodeId === valueOf(engine)?.localNode;
 };
 
+/** A busy node ends its simulations early. */
+function lacksLosses({ pacemaker, scheduler }: Observation): boolean {
+  const { containers = {}, resources = [] } = valueOf(pacemaker) ?? {};
+  const { losses = {} } = valueOf(scheduler) ?? {};
+  return resources.some(({ nodes }) => nodes.some((node) => !(node in containers || node in losses)));
+}
+
 /**
  * The DC simulates after each change of the CIB. The other nodes follow later, and only when the status or the constraints differ,
  * because the app may have no connection to the DC. The pauses grow with the cost, so a CIB whose attributes change all the time
@@ -39,9 +47,10 @@ function isSchedulerDue({ answers, last, nowMs }: Schedule): boolean {
   const ageS = (nowMs - askedMs) / 1000;
   const printed = textOf(answers, 'scheduler');
   const hasChanged = Math.max(pacemaker.sinceMs, cib.state === 'known' ? cib.sinceMs : 0) > askedMs;
-  if (printed === null) return ageS >= (hasChanged ? 30 : 600);
+  if (printed === null) return ageS >= (hasChanged ? 30 : 240);
   const costS = readCostS(printed);
   if (hasChanged) return ageS >= (isDc(last) ? Math.max(3, 10 * costS) : Math.max(20, 50 * costS));
+  if (lacksLosses(last) && ageS >= Math.max(60, 200 * costS)) return true;
   const isOld = readCibVersion(printed) !== readCibVersion(textOf(answers, 'cib') ?? '');
   return isOld && ageS >= (isDc(last) ? Math.max(15, 200 * costS) : Math.max(240, 2000 * costS));
 }
@@ -103,7 +112,8 @@ export function readPcsdStates(text: string): PcsdStates {
 
 /** A fault is checked more often, so that its finding soon follows the fix. */
 function isPcsdDue({ answers, last, nowMs }: Schedule): boolean {
-  if (last === null || !runsPacemaker(last)) return false;
+  // pcsd also runs on a node whose cluster services are stopped.
+  if (last === null || (!runsPacemaker(last) && last.cib.state !== 'known')) return false;
   const hasFault = Object.values(valueOf(last.pcsd) ?? {}).some(({ state }) => state !== 'online');
   return nowMs - (answers.get('pcsd')?.atMs ?? -Infinity) >= (hasFault ? 60_000 : 240_000);
 }
@@ -134,6 +144,19 @@ function isFencingLogDue({ answers, last, nowMs }: Schedule): boolean {
   return nowMs - askedMs >= (askedMs > sinceMs ? 900_000 : status.fencings === undefined ? 60_000 : 10_000);
 }
 
+/** An edit of a service's files gives no sign. The tests are rare while they would delay the news of a recovery or of a trial. */
+function isStartCheckDue({ answers, last, nowMs }: Schedule): boolean {
+  if (last === null) return true;
+  const { cib, pacemaker, startChecks, trial } = last;
+  const askedMs = answers.get('start-checks')?.atMs ?? -Infinity;
+  const checks = Object.values(valueOf(startChecks) ?? {});
+  if (nowMs - askedMs >= 240_000) return pacemaker.state === 'known' || checks.length > 0;
+  if (pacemaker.state !== 'known' || trial.state === 'known') return false;
+  if (pacemaker.value.nodes.some(({ state }) => state === 'unclean')) return false;
+  if (Math.max(pacemaker.sinceMs, cib.state === 'known' ? cib.sinceMs : 0) > askedMs) return nowMs - askedMs >= 30_000;
+  return nowMs - askedMs >= 60_000 && checks.some(({ isCustom, state }) => state !== 'passed' && !isCustom);
+}
+
 export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
   readonly after: readonly [];
   readonly needs: 'pacemaker';
@@ -147,6 +170,14 @@ export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {
     isDue: isSchedulerDue,
   },
   { name: 'pcsd', command: ASK_PCSD, seconds: 20, after: [], needs: 'pacemaker', isDue: isPcsdDue },
+  {
+    name: 'start-checks',
+    command: START_CHECKS_SHELL,
+    seconds: START_CHECKS_S,
+    after: [],
+    needs: 'pacemaker',
+    isDue: isStartCheckDue,
+  },
   // The capture filters the sections whose names end in "log" once more.
   {
     name: 'failure-log',

@@ -42,15 +42,21 @@ export function toAffinityRule(fields: RuleFields): AffinityRule {
   const { affinity, disable = false, errors = {}, nodes, resources, rule, strict = false, type } = fields;
   const ofNodes = strict ? 'only' : 'prefer';
   const ofResources = affinity === 'negative' ? 'apart' : 'together';
-  const isKnown = type === 'resource-affinity' || (type === 'node-affinity' && affinity !== 'negative');
+  const isKnown = type === 'resource-affinity' || type === 'node-affinity';
+  const isNegative = type === 'node-affinity' && affinity === 'negative';
+  const named = isKnown ? nodesIn(nodes) : [];
+  // The manager drops such a rule, but only the API says so.
+  const flaw =
+    isNegative && named.some(({ priority }) => priority !== 0) ? 'a negative rule takes no priorities' : null;
   return {
     id: rule,
     kind: !isKnown ? 'other' : type === 'node-affinity' ? ofNodes : ofResources,
     isGroup: false,
     sids: split(resources),
-    nodes: isKnown ? nodesIn(nodes) : [],
+    nodes: named,
+    ...(isNegative && { isNegative }),
     failback: null,
-    unused: disable ? 'it is disabled' : Object.values(errors).flat().join('; ') || null,
+    unused: disable ? 'it is disabled' : Object.values(errors).flat().join('; ') || flaw,
   };
 }
 

@@ -1,4 +1,5 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import { BUILDS_SHELL } from '../../updates/corosync-builds.ts';
 import { GUEST_SUPPORT_SHELL } from '../../guests/reports/guest-support.ts';
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
 import { HOLD_FILE } from '../../health/observation/hold.ts';
@@ -191,7 +192,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     needs: 'pacemaker',
   },
   software('os', '. /etc/os-release 2>/dev/null; printf %s "${PRETTY_NAME:-$(uname -sr)}"'),
-  software('corosync-version', 'corosync -v'),
+  { ...software('corosync-version', BUILDS_SHELL), after: ['software', 'services'] },
   software('pve-version', 'pveversion'),
   software('crm-version', 'crm --version'),
   software(

@@ -1,4 +1,5 @@
 /** Turns the answers of a host into its observation. An answer that did not come makes a fact unreadable, never absent. Pure. */
+import { readBuilds } from '../../updates/corosync-builds.ts';
 import { hideInlineKey } from '../../conf/inline-key.ts';
 import { readAddressChange } from '../../health/observation/address-change.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
@@ -15,7 +16,7 @@ import {
 } from '../../health/observation/observation.ts';
 import type { Fact, Observation, Software, Unit } from '../../health/observation/observation.ts';
 import { readTrialState } from '../../health/observation/trial-state.ts';
-import { corosyncVersion, majorOf, packageVersions, proxmoxVersion } from '../../health/observation/versions.ts';
+import { majorOf, packageVersions, proxmoxVersion } from '../../health/observation/versions.ts';
 import {
   loadBetween,
   NO_KEY,
@@ -37,6 +38,7 @@ import { FENCE_LOGINS, readFenceLogins } from './fence-logins.ts';
 import { readFencingLog } from './fencing-log.ts';
 import { readGuestSupport } from '../../guests/reports/guest-support.ts';
 import { readResourceSupport } from './resource-support.ts';
+import { readStartChecks } from './start-checks.ts';
 import { readPcsdStates } from './pacemaker-questions.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
@@ -132,6 +134,7 @@ export function readObservation(
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),
     resourceSupport: read.fact('resource-support', readResourceSupport),
+    startChecks: read.fact('start-checks', readStartChecks),
     guestSupport: read.fact('guest-support', readGuestSupport),
     pcsd: read.fact('pcsd', readPcsdStates),
     ...(answers.has(FENCE_LOGINS) && { fenceLogins: read.fact(FENCE_LOGINS, readFenceLogins) }),
@@ -245,8 +248,10 @@ export const readToolSigns = (signs: string | null, crmVersion: string | null): 
 ];
 
 function readSoftware(read: Reader): Software {
+  const builds = readBuilds(read.text('corosync-version') ?? '');
   return {
-    corosync: corosyncVersion(read.text('corosync-version') ?? ''),
+    corosync: builds?.installed.version ?? null,
+    ...(builds !== null && { builds }),
     proxmox: proxmoxVersion(read.text('pve-version') ?? ''),
     packages: Object.fromEntries(packageVersions(read.text('packages') ?? '')),
     missingTools: words(read.text('trial-tools')),

@@ -54,6 +54,7 @@ export function readResetLog(text: string): ResetLog {
     beginMs: text.trim().split('\n').length > MAX_LINES ? (lines[0]?.atMs ?? 0) : Number(beginS) * 1000,
     resets: boots.slice(0, -1).flatMap(findReset),
     shutdownsMs: lines.flatMap(({ atMs, sign }) => (sign?.kind === 'shutdown' ? atMs : [])),
+    locksMs: lines.flatMap(({ atMs, line }) => (/^pve-ha-lrm: status change \w+ => active/.test(line) ? atMs : [])),
     fencings: lines.flatMap(({ atMs, sign }) => (sign?.kind === 'fence' ? { node: `${sign.peer}`, atMs } : [])),
   };
 }

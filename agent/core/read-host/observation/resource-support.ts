@@ -8,12 +8,12 @@ import { ifExists } from '../../tool-output/sections.ts';
 
 /** Pacemaker writes one element on each line. */
 // shellcheck skip: This is an awk program.
-const GET = String.raw`function get(name) {
+export const GET_ATTRIBUTE = String.raw`function get(name) {
   return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
 }`;
 
 // shellcheck skip: This is an awk program.
-const LIST_AGENTS = String.raw`${GET}
+const LIST_AGENTS = String.raw`${GET_ATTRIBUTE}
 function say(agent) { if (!seen[agent]++) print agent }
 /<(primitive|template) / && get("class") != "" {
   say(get("class") ":" (get("class") == "ocf" ? get("provider") ":" : "") get("type"))
@@ -22,7 +22,7 @@ function say(agent) { if (!seen[agent]++) print agent }
 
 /** Prints the id of a resource, a kind and a name. A share on the network needs only its mount program, and tmpfs needs nothing. */
 // shellcheck skip: This is an awk program.
-const LIST_NAMED = String.raw`${GET}
+const LIST_NAMED = String.raw`${GET_ATTRIBUTE}
 function filesystem(device) {
   if (value["fstype"] ~ /^(nfs4?|cifs|glusterfs)$/) return "program /sbin/mount." value["fstype"]
   sub(/^(UUID=|(-U|--uuid)[ =]*)/, "/dev/disk/by-uuid/", device)

@@ -13,6 +13,7 @@ import {
   runningKeysOf,
   hasAgent,
   usesBundledEngine,
+  usesPacemaker,
 } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
@@ -223,6 +224,8 @@ function isUseless({ name, needs }: ObservationQuestion, last: Observation, chan
   if ((needs === 'corosync' || needs === 'pacemaker') && usesBundledEngine(last)) return !changes.has('services');
   if (name === 'links' && listKnetLinks(last).length > 0) return true;
   if (name === 'cib' && isProxmox(last)) return true;
+  // A service may still run, or be started, where Pacemaker is stopped.
+  if (name === 'resource-support' && usesPacemaker(last)) return false;
   if (needs === 'agent') return !hasAgent(last);
   if (needs === 'corosync') return !runsCorosync(last) && !mayHaveStarted;
   if (needs === 'pacemaker') return isProxmox(last) || (!runsPacemaker(last) && !mayHaveStarted);

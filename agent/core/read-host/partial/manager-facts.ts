@@ -58,8 +58,9 @@ export function readProxmoxFacts(
   };
 }
 
-/** pcs prints this only if fencing is enabled, and neither a device nor sbd can do it. */
-const NO_DEVICES = /no stonith devices and stonith-enabled is not false/i;
+/** pcs prints these only if fencing is enabled, and neither a device nor sbd can do it. Newer releases quote crm_verify. */
+const NO_DEVICES =
+  /no stonith devices and stonith-enabled is not false|start-up disabled since no (?:stonith|fencing) resources/i;
 
 export function readPacemakerFacts(host: PlacedHost, read: Observation, nodes: readonly Node[], nowMs: number): Facts {
   if (host.pacemaker === null) return host.stopped.includes('pacemakerd') ? { pacemaker: absent(nowMs) } : {};

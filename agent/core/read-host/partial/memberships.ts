@@ -1,4 +1,5 @@
 /** Gives each host the partition that its own output shows, or that of another member. Pure. */
+import { quorumInEffect } from '../../conf/quorum-options.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
 import { majorityOf } from '../../quorum/majority.ts';
 import { readQuorumTool, type QuorumTool } from '../observation/read-tools.ts';
@@ -72,7 +73,8 @@ function readNamed(
   };
   const members = nodes.filter((node) => rate(node) !== false);
   const unsure = members.flatMap((node) => (rate(node) === null ? node.nodeId : []));
-  const isPair = nodes.length === 2 && /^[ \t]*two_node:\s*1/m.test(text);
+  const isPair =
+    nodes.length === 2 && (conf === null ? /^[ \t]*two_node:\s*1/m.test(text) : quorumInEffect(conf).twoNode);
   const expected = sumVotes(nodes);
   const total = sumVotes(members);
   const needed = isPair ? 1 : majorityOf(expected);

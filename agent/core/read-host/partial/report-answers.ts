@@ -74,7 +74,10 @@ function listOwnTexts(host: ReadHost, names: readonly string[]): Record<string, 
   return {
     packages: versions.join('\n') || (proxmox === undefined ? '' : `pve-manager ${proxmox}`),
     'pve-version': proxmox === undefined ? '' : `pve-manager/${proxmox}`,
-    'corosync-version': corosync === undefined ? '' : `Corosync Cluster Engine, version '${corosync}'`,
+    'corosync-version':
+      corosync === undefined
+        ? ''
+        : `Corosync Cluster Engine, version '${corosync}'\n${packages.match(/^Built-in features:.*/m)?.[0] ?? ''}`,
     addresses: formatAddresses(devices) || (parts.addresses?.match(/^\d+: .* scope global\b.*/gm)?.join('\n') ?? ''),
     cabling: devices.length === 0 ? '' : formatDevices(devices),
     'network-nics': devices.map(({ line }) => line).join('\n'),

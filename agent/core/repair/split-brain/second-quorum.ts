@@ -1,4 +1,5 @@
 /** Beside a forced quorum, a network fix may let the other nodes meet first, and gain quorum too. */
+import { quorumInEffect } from '../../conf/quorum-options.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isMajority } from '../../quorum/majority.ts';
@@ -10,7 +11,7 @@ import type { RepairCause } from '../plan-types.ts';
 
 /** The QDevice counts, because the same fault may have cut these nodes off from it. */
 function canGainQuorum(nodes: readonly ListedNode[], text: string): boolean {
-  const { quorum } = model(parse(text));
+  const quorum = quorumInEffect(model(parse(text)));
   const all = countVotes(text);
   const votes = nodes.reduce((sum, { entry }) => sum + entry.votes, quorum.device?.votes ?? 0);
   return nodes.length > 0 && (isMajority(votes, all) || (quorum.autoTieBreaker && votes * 2 === all));

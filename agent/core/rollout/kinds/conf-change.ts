@@ -32,6 +32,8 @@ export const confChange = z.object({
   leaving: z.optional(z.array(nodeName)),
   /** Ids of nodes that have no vote in this file, and get one afterwards (first-votes.ts). */
   voteless: z.optional(z.array(z.number())),
+  /** A new authkey, encrypted for each node by its id (changes/edit-conf/sealed-key.ts). */
+  sealedKeys: z.optional(z.record(z.string(), z.string())),
   /** For people: a sentence for each change. */
   sentences: z.array(z.string()),
   /** The request in words, for a change that needs them: a join, a QDevice, or a file that a person moved into /etc/pve. */

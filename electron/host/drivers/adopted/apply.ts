@@ -1,5 +1,6 @@
 /** corosync.conf of an adopted cluster: opened, planned and put on trial. open-trial.ts ends the trial. */
 import { hostname } from 'node:os';
+import { withNewAuthkey } from '../../../../agent/core/changes/edit-conf/new-authkey.ts';
 import { whyNotAnnounced } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { model, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
@@ -13,12 +14,12 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { sharedTextOf, diskTextOf } from '../../read-host/host-reading.ts';
-import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { isApplyingConf } from '../follow-trial.ts';
 import { listOffMembers } from '../off-nodes/check-change.ts';
+import { requireWorkingLinks } from '../test-links.ts';
 import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { nextVersionOf, planAdopted, staysUnversioned } from './plan.ts';
@@ -90,7 +91,6 @@ export async function planAdoptedConf(
   history: AdoptedHistory,
   clusterId: string,
   wanted: { readonly text: string; readonly baseDigest: string },
-  { testsLinks = true } = {},
 ): Promise<{ survey: Survey; plan: ApplyPlan; fencing: Fencing | null }> {
   const survey = await surveyCluster(fleet, clusterId, [wanted.text]);
   const open = survey.view.apply;
@@ -112,14 +112,11 @@ export async function planAdoptedConf(
   const step = stepOf(survey, plan.value);
   const timers = checkTimers(survey, step);
   if (timers.refusal !== null) throw new Error(timers.refusal);
-  const [sbd, fencing, preflight, leftTrials, linkWarnings] = await Promise.all([
+  const [sbd, fencing, preflight, leftTrials] = await Promise.all([
     askSbd(survey),
     askFencing(survey),
     preflightTrial(survey, plan.value),
     askOtherTrials(survey),
-    testsLinks && survey.view.capabilities.procedures.networkTest.unavailable === undefined
-      ? testChangedLinks(survey.running, plan.value.text, survey.nodes)
-      : [],
   ]);
   const { refusal, warnings } = await judgeFencing(survey, step, sbd);
   if (refusal !== null) throw new Error(refusal);
@@ -131,10 +128,9 @@ export async function planAdoptedConf(
   return {
     survey,
     plan: {
-      ...plan.value,
+      ...withNewAuthkey(plan.value, preflight.value.authkeyFault),
       ...(preflight.value.isRollbackUnsafe && { isRollbackUnsafe: true }),
       warnings: [
-        ...linkWarnings,
         ...preflight.value.warnings,
         ...plan.value.warnings,
         ...timers.warnings,
@@ -156,8 +152,7 @@ export async function prepareApply(
   clusterId: string,
   request: SignedRequest,
 ): Promise<{ survey: Survey; trialRequest: TrialRequest }> {
-  // The link test only warns, and the user has seen its result in the plan.
-  const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
+  const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request);
   if (plan.method !== request.method)
     throw new Error('The change can no longer be applied with the planned method. Review the plan again.');
   if (digestOf(survey.present) !== plan.baseDigest)
@@ -168,6 +163,7 @@ export async function prepareApply(
   const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
   const reset = staysArmed ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
   if (reset !== null) throw new Error(reset);
+  await requireWorkingLinks(fleet, clusterId, survey.running, { ...request, text: plan.text });
   const { author, confirmWithinMs } = request;
   const listed = new Set(model(parse(plan.text)).nodelist.map(({ nodeId }) => nodeId));
   const without = survey.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);

@@ -5,7 +5,14 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { checkPlainName } from '../../../../agent/core/conf/valid-names.ts';
 import { findingText } from '../../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
-import { corosyncVersionOf, packageOf, corosyncMajorOf } from '../../../../agent/core/health/observation/host-state.ts';
+import { findUpgradeObstacle, MOVE_FIRST } from '../../../../agent/core/conf/upgrade.ts';
+import {
+  corosyncVersionOf,
+  installedBuildOf,
+  listBuilds,
+  packageOf,
+  corosyncMajorOf,
+} from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -175,7 +182,7 @@ function membersCheck(survey: Survey, why: string | null): Check {
     : { ...check, state: 'fail', detail: why };
 }
 
-function corosyncCheck({ nodes, manager }: Survey, facts: HostReading | null, name: string): Check {
+function corosyncCheck({ nodes, manager, present }: Survey, facts: HostReading | null, name: string): Check {
   const check = { id: 'corosync', title: 'Corosync is installed on the host' };
   if (
     facts === null ||
@@ -193,6 +200,16 @@ function corosyncCheck({ nodes, manager }: Survey, facts: HostReading | null, na
   if (here !== undefined && corosyncMajorOf(here.observation) !== corosyncMajorOf(facts.observation)) {
     return { ...check, state: 'fail', detail: `These releases are incompatible: Corosync ${versions}.` };
   }
+  const build = installedBuildOf(facts.observation, name);
+  const obstacle =
+    build &&
+    findUpgradeObstacle(
+      present,
+      listBuilds(nodes.map((node) => ({ name: node.name, observation: node.facts.observation }))),
+      build,
+    );
+  if (obstacle)
+    return failed('corosync', 'The host’s Corosync works with corosync.conf', `${obstacle.message} ${MOVE_FIRST}`);
   return corosyncVersionOf(facts.observation) !== null &&
     corosyncVersionOf(facts.observation) === (here && corosyncVersionOf(here.observation))
     ? {

@@ -1,10 +1,12 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
 import { quorumRisk } from '../../../../agent/core/conf/watchdogs/quorum-risk.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
 import type { ApplyConfRequest, ConfPlan, PlannedCommands } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
+import { testLinks } from '../test-links.ts';
 import { applyAdopted, planAdoptedConf, prepareApply } from './apply.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { surveyCluster } from './survey.ts';
@@ -21,7 +23,8 @@ export async function planConf(
 ): Promise<ConfPlan> {
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, { text, baseDigest });
   const timers = planTimers(survey, plan.text);
-  const planned = { ...plan, ...(timers !== undefined && { timers }) };
+  const links = await testLinks(fleet, clusterId, survey.running, plan.text);
+  const planned = { ...withLinkVerdict(plan, links), ...(timers !== undefined && { timers }) };
   if (fencing === null) return { ...planned, ha: null };
   const { disarm: _, ...ha } = fencing;
   const step = stepOf(survey, plan);

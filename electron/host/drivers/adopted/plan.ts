@@ -39,7 +39,7 @@ export interface PlanSurvey {
   readonly present: string;
   /** The configuration that runs, where that is not `present`. */
   readonly running?: string;
-  readonly view?: Pick<ClusterState, 'fencing' | 'watchdog'>;
+  readonly view?: Pick<ClusterState, 'builds' | 'fencing' | 'watchdog'>;
   /** Without them only the addresses of the nodes are known. */
   readonly machines?: readonly Machine[];
   /** The members that are off on purpose. Only a procedure whose change finish-change.ts can complete passes them. */
@@ -56,7 +56,7 @@ export function planAdopted(
   const { manager, nodes, off = [], status, present, running = present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
-  const { fencing, watchdog } = survey.view ?? {};
+  const { builds, fencing, watchdog } = survey.view ?? {};
   const ofText = planApply(
     {
       status,
@@ -70,6 +70,7 @@ export function planAdopted(
       hasTree: proxmox,
       watchdog,
       fencing,
+      builds,
       off: off.map(({ nodeId }) => nodeId),
     },
     wanted,

@@ -9,7 +9,7 @@ import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshHosts } from '../../network/ssh-probe/changed-links.ts';
-import { checkLinksOverSsh } from '../../network/ssh-probe/short-test.ts';
+import { testLinksOverSsh } from '../../network/ssh-probe/short-test.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 import type { Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
@@ -114,12 +114,12 @@ export async function checkJoinNetwork(
   const members = listSshHosts(survey.present, survey.nodes);
   const firstId = Math.max(0, ...members.map(({ id }) => id)) + 1;
   const hosts = joining.map(({ name, link, addresses }, at) => ({ id: firstId + at, name, ssh: link.ssh, addresses }));
-  const links = checkLinksOverSsh({
+  const links = testLinksOverSsh({
     hosts: [...members, ...hosts],
     conf: survey.present,
     running: survey.running,
     isTested: ({ from, to }) => from >= firstId || to >= firstId,
     signal,
-  });
+  }).then(({ checks }) => checks);
   return [...(await checkReach(survey, joining, links)), ...(await links)];
 }

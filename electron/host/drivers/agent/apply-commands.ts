@@ -8,7 +8,8 @@ export const planApplyCommands: Answers<'planApplyCommands'> = async ({ fleet },
   const [host] = fleet.reachableMembers(clusterId);
   if (host === undefined) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   const file = '/root/corosync.conf.new';
-  const command = `pvecm conf apply --confirm-within ${Math.ceil(request.confirmWithinMs / 1000)} ${file}`;
+  const consent = request.allowQuorumLoss === true ? ' --allow-quorum-loss' : '';
+  const command = `pvecm conf apply --confirm-within ${Math.ceil(request.confirmWithinMs / 1000)}${consent} ${file}`;
   const where = host.entry.name;
   return {
     note: 'The app sends the agent the same requests as these commands.',

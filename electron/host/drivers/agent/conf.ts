@@ -1,18 +1,20 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
+import { findEngineErrors } from '../../../../agent/core/conf/diagnose.ts';
 import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
 import { heldAgainstMachines } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { consequencesOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
+import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import { openCapturedConf } from '../../captures/captured-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
-import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
 import { listOffMembers, whyOffMembersRefuse } from '../off-nodes/check-change.ts';
+import { requireWorkingLinks, testLinks } from '../test-links.ts';
 import { agentOn, cancellable, memberOf } from './members.ts';
 
 /** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
@@ -92,6 +94,10 @@ async function planOnMember(
 ): Promise<ConfPlan> {
   const member = verifyingMember(fleet, clusterId);
   const plan = { ...(await member.planConf({ text, baseDigest, editedMs: null })), ha: null };
+  // Each node tests the file with its own Corosync, but only the app knows the builds of all nodes.
+  const { builds } = fleet.cluster(clusterId);
+  const [conflict] = builds === undefined ? [] : findEngineErrors(plan.text, { builds, hasTree: true });
+  if (conflict !== undefined) throw new Error(`Line ${conflict.line}: ${conflict.message} ${conflict.why}`);
   const hosts = fleet.reachableMembers(clusterId);
   if (!hosts.some(({ agent }) => agent.kind === 'running' && agent.upgrade !== undefined)) return plan;
   // An older agent tells a plan nothing of its machine, so the app asks.
@@ -125,6 +131,9 @@ async function checkOffMembers(fleet: Fleet, clusterId: string, text: string): P
   if (reason !== null) throw new Error(reason);
 }
 
+const readRunning = async (fleet: Fleet, clusterId: string): Promise<string | undefined> =>
+  (await verifyingMember(fleet, clusterId).readConf()).tree?.text;
+
 /** Plans the change, and tests the links that it adds or changes. */
 export async function planConf(
   context: DriverContext,
@@ -135,13 +144,8 @@ export async function planConf(
   const { fleet } = context;
   const plan = await planOnMember(context, clusterId, text, baseDigest);
   await checkOffMembers(fleet, clusterId, plan.text);
-  const { members, simulated } = fleet.cluster(clusterId);
-  if (simulated === true) return plan;
-  const running = (await verifyingMember(fleet, clusterId).readConf()).tree?.text ?? plan.text;
-  const nodes = members.flatMap(({ nodeId, hostId }) =>
-    hostId === null ? [] : [{ nodeId, link: fleet.host(hostId) }],
-  );
-  return { ...plan, warnings: [...(await testChangedLinks(running, plan.text, nodes)), ...plan.warnings] };
+  const running = await readRunning(fleet, clusterId);
+  return withLinkVerdict(plan, await testLinks(fleet, clusterId, running ?? plan.text, plan.text));
 }
 
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {
@@ -162,6 +166,7 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
     },
     async (running) => {
       await checkOffMembers(fleet, clusterId, request.text);
+      await requireWorkingLinks(fleet, clusterId, (await readRunning(fleet, clusterId)) ?? request.text, request);
       const [earlier] = await history();
       await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
       void followTrial(context, clusterId, running.id, ended, earlier?.id ?? null);

@@ -39,7 +39,10 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
   if (!free.ok) throw new Error(free.error);
   const vmid = free.value;
   const work = async (running: Running): Promise<void> => {
-    await throughAgent(context, running, hostId, 'new', makingRequest(request, vmid));
+    const notes = await throughAgent(context, running, hostId, 'new', makingRequest(request, vmid));
+    // A copy may have the addresses of a running guest, which nobody would see in a folded step. New options outdate the notes.
+    if (kind === 'restore' || (kind === 'clone' && Object.keys(request.set).length === 0))
+      for (const note of notes) running.addToResult(`Note: ${note}.`);
     if (kind !== 'clone') return;
     try {
       for (const next of afterClone(request, vmid)) {

@@ -18,14 +18,14 @@ export function refuseOlderAgent({ client, entry }: Pick<RemoteHost, 'client' | 
     );
 }
 
-/** `part`: keeps the steps of this guest apart from those of others. */
+/** Resolves to the agent's notes. `part`: keeps the steps of this guest apart from those of others. */
 export async function throughAgent(
   { fleet }: DriverContext,
   { id, signal, step }: Running,
   hostId: string,
   part: string,
   request: GuestRequest,
-): Promise<void> {
+): Promise<readonly string[]> {
   const agent = agentOn(fleet, hostId);
   const operation = `${id}.${part}`;
   const cancel = (): void => void agent.cancel(operation).catch(() => undefined);
@@ -41,6 +41,7 @@ export async function throughAgent(
     };
     // The steps of a start show these notes already.
     if (notes.length > 0 && request.kind !== 'start') step({ ...shown, state: 'done', output: notes });
+    return notes;
   } finally {
     signal.removeEventListener('abort', cancel);
   }

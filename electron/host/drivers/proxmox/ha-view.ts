@@ -22,12 +22,13 @@ export function proxmoxHaView(state: ProxmoxState): HaView {
   };
 }
 
-const ruleOf = ({ id, isGroup, kind, nodes, sids, unused }: AffinityRule): ShownRule => ({
+const ruleOf = ({ id, isGroup, isNegative, kind, nodes, sids, unused }: AffinityRule): ShownRule => ({
   id: isGroup ? `ha-group-${id}` : id,
   kind,
   resources: sids,
   nodes: nodes.map(({ name, priority }) => (priority === 0 ? name : `${name} (priority ${priority})`)),
   origin: `${isGroup ? 'Group' : 'Rule'} "${id}"`,
+  ...(isNegative && { isNegative }),
   ...(unused !== null && { unused }),
 });
 

@@ -247,6 +247,11 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       const rest = entries.filter(stays);
       const id = `${path} ${section.id}`;
       const subject = `The ${what} "${section.id}"`;
+      if (rest.length === 0 && section.options.get('affinity') === 'negative')
+        return byHand(
+          id,
+          `${subject} keeps guests off ${node.name}, and off no current node. Remove it in Proxmox VE.`,
+        );
       // An empty list would mean all nodes, or be refused.
       if (rest.length === 0)
         return byHand(

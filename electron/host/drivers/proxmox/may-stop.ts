@@ -111,7 +111,18 @@ export async function askProxmox(
     ...readProxmox(printed),
     limits: Object.fromEntries(limits),
     ...(shutdownPolicy === 'migrate' && { migratesAtShutdown: { untested } }),
+    ...predictReboot(
+      shutdownPolicy,
+      state.ha.nodes.some((own) => own.name === node && own.state === 'standby'),
+    ),
   };
+}
+
+/** Only "conditional" tells a reboot from a power-off. It is the default, and HA also uses it for a policy that it does not know. */
+export function predictReboot(policy: string | undefined, isInMaintenance: boolean): Pick<StopDetails, 'atReboot'> {
+  // A node in maintenance mode freezes nothing.
+  if (isInMaintenance || policy === 'migrate' || policy === 'freeze') return {};
+  return { atReboot: policy === 'failover' ? 'recovers' : 'freezes' };
 }
 
 /**

@@ -10,7 +10,7 @@ import { connectTo, followScript, newScriptDirectory } from '../adopted/membersh
 export const SEPARATION_COMMANDS = `systemctl stop pve-ha-lrm pve-ha-crm pve-cluster corosync-qdevice corosync
 tar -czf ${BACKUP_DIRECTORY}/DATE-separation/backup.tar.gz /etc/corosync /var/lib/corosync /var/lib/pve-cluster/config.db*
 pmxcfs -l
-(cd /etc/pve && rm -f corosync.conf ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
+(cd /etc/pve && rm -f corosync.conf cluster-id ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
 find /etc/corosync /var/lib/corosync -maxdepth 1 ! -type d -delete
 rm -rf /etc/corosync/qdevice/net/nssdb
 kill "$(cat /run/pve-cluster.pid)"

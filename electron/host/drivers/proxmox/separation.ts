@@ -1,4 +1,5 @@
 /** Plans "Separate a Node Without Reinstalling" of pvecm(1): one script on the node, and then "pvecm delnode" on another. */
+import { quorumInEffect } from '../../../../agent/core/conf/quorum-options.ts';
 import { configVersionOf, model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
@@ -176,7 +177,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
 
   const isMember = isOnline(nodeId);
   // The QDevice is gone by the time an online node leaves. An offline node is not missed.
-  const losesQuorum = isMember && !quorum.twoNode && votes <= entry.votes;
+  const losesQuorum = isMember && !quorumInEffect(model(parse(present))).twoNode && votes <= entry.votes;
   const [qdevice, findings] = await Promise.all([
     planQDeviceRenewal(fleet, survey, { after: after.value, staying, leaving: isMember ? [leaving] : [] }),
     askNode(leaving, first, others),

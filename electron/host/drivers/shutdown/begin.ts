@@ -1,6 +1,8 @@
 /** Reads a cluster for its shutdown, and hands the shutdown to a job on each node. */
 import { randomBytes } from 'node:crypto';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { Procedure } from '../../../../agent/core/procedure.ts';
+import { decidingOn } from '../../../../agent/core/quorum/failures.ts';
 import { messageOf, ok } from '../../../../agent/core/result.ts';
 import { askScript, readSections } from '../../../../agent/core/tool-output/sections.ts';
 import { withFullStop } from '../../../../agent/core/typography.ts';
@@ -19,6 +21,7 @@ import { readNodeFacts, SHUTDOWN_QUESTIONS } from './facts.ts';
 import { formatJobFiles } from './job-files.ts';
 import { planFrom, type ShutdownFacts, type ShutdownNode } from './plan.ts';
 import type { Shutdowns } from './shutdowns.ts';
+import { flagsAtBoot } from './start-needs.ts';
 
 interface Context extends DriverContext {
   readonly shutdowns: Shutdowns;
@@ -45,7 +48,7 @@ async function readFacts(context: Context, clusterId: string): Promise<ShutdownF
   const held = operations.whyLocked(clusterId) ?? rolling.whyHeld(clusterId) ?? shutdowns.whyOpen(clusterId);
   if (held !== null) throw new Error(held);
   await checkGate(fleet, clusterId, 'plan');
-  const { facts, members, name, quorum } = fleet.cluster(clusterId);
+  const { engine, facts, members, name, quorum } = fleet.cluster(clusterId);
   if (!quorum.quorate) throw new Error(`${name} has no quorum, so its nodes cannot coordinate a shutdown.`);
   const online = members.filter(({ state }) => state === 'member');
   const [read, disarming, listed] = await Promise.all([
@@ -54,6 +57,7 @@ async function readFacts(context: Context, clusterId: string): Promise<ShutdownF
     driver.guests?.guests(context, clusterId),
   ]);
   const failures = read.flatMap((node) => (node.status === 'rejected' ? messageOf(node.reason) : []));
+  const confs = online.flatMap(({ hostId }) => (hostId && valueOf(fleet.host(hostId).observation?.diskConf)) || []);
   return {
     cluster: name,
     kind,
@@ -64,7 +68,13 @@ async function readFacts(context: Context, clusterId: string): Promise<ShutdownF
     running: (listed?.guests ?? []).filter(
       ({ node, state }) => state !== 'off' && online.some((member) => member.name === node),
     ),
-    hasQDevice: quorum.witness !== undefined,
+    rules: {
+      voters: members.map((member) => ({ name: member.name, nodeId: member.nodeId, votes: member.votes })),
+      deciding: decidingOn(engine, kind === 'agent'),
+      flags: flagsAtBoot(quorum.flags, confs),
+      expectedVotes: quorum.expectedVotes,
+      qdevice: quorum.witness ? { votes: quorum.witness.votes, isLms: quorum.witness.algorithm === 'lms' } : null,
+    },
   };
 }
 
@@ -79,7 +89,13 @@ export async function beginShutdown(context: Context, clusterId: string, request
   const facts = await runReading(() => readFacts(context, clusterId));
   const refusal = planFrom(facts, request).checks.find(({ state }) => state === 'fail');
   if (refusal !== undefined) throw new Error(refusal.detail);
-  const { cluster, nodes } = facts;
+  const { cluster, kind, nodes, rules } = facts;
+  const offline = fleet
+    .cluster(clusterId)
+    .members.filter(({ name }) => facts.offline.includes(name))
+    .map(({ hostId, name, nodeId }) =>
+      hostId === null ? { name } : { name, nodeId, hostId, host: fleet.host(hostId).entry },
+    );
   const order = { ...request, id: randomBytes(6).toString('hex'), author: author() };
   const directory = newScriptDirectory('shutdown');
   const onAll = (work: (node: ShutdownNode) => Promise<void>): Promise<unknown> => Promise.all(nodes.map(work));
@@ -115,7 +131,8 @@ export async function beginShutdown(context: Context, clusterId: string, request
           nics,
           nodeId,
         }));
-        shutdowns.add({ id: order.id, cluster, directory, sinceMs: Date.now(), nodes: recorded });
+        const needs = { kind, rules, offline };
+        shutdowns.add({ id: order.id, cluster, directory, sinceMs: Date.now(), nodes: recorded, needs });
         // The jobs change nothing until all of them run, and give up after two minutes.
         return onAll(({ hostId }) => startJob(fleet.host(hostId), directory));
       });

@@ -3,10 +3,12 @@ import { listed, listNames } from '../../../../agent/core/conf/named-node.ts';
 import { counted, isOrAre } from '../../../../agent/core/counted.ts';
 import type { Result } from '../../../../agent/core/result.ts';
 import { guestName } from '../../../../agent/core/rolling/facts.ts';
+import { formatUnlock, HARMLESS_LOCKS, isLeftOver } from '../../../../agent/core/tool-output/guest-locks.ts';
 import type { Check, GuestView, PlannedHostStep, ProcedurePlan, ShutdownRequest } from '../../api.ts';
 import type { ProxmoxDisarming } from '../adopted/active-ha.ts';
 import type { Features } from '../driver.ts';
 import type { NodeFacts } from './facts.ts';
+import { describeNeeds, type NamedRules } from './start-needs.ts';
 
 /** With quorum, the start waits this long for missing nodes, and as long again for storage. */
 export const WAIT_MINUTES = 15;
@@ -28,7 +30,7 @@ export interface ShutdownFacts {
   /** How HA of Proxmox VE is disarmed, or null without HA. */
   readonly disarming: Result<ProxmoxDisarming | null, string>;
   readonly running: readonly Pick<GuestView, 'kind' | 'name' | 'vmid'>[];
-  readonly hasQDevice: boolean;
+  readonly rules: NamedRules;
 }
 
 export const usesPacemaker = ({ nodes }: ShutdownFacts): boolean => nodes.some(({ pacemaker }) => pacemaker !== null);
@@ -40,6 +42,12 @@ export const setsNoout = ({ ceph }: NodeFacts): boolean => ceph?.hasNoout.ok ===
 export const listOrders = ({ nodes }: ShutdownFacts): number[] =>
   [...new Set(nodes.flatMap(({ guests }) => guests.flatMap(({ startup }) => startup.order ?? [])))].sort(
     (a, b) => a - b,
+  );
+
+/** The job starts these after the boot. pcs enables nothing at boot, and our agent starts its Corosync itself. */
+export const listBootUnits = ({ kind }: ShutdownFacts, { disabledUnits }: NodeFacts): string[] =>
+  disabledUnits.flatMap(({ isMasked, unit }) =>
+    isMasked || (kind === 'agent' && unit.startsWith('corosync')) ? [] : unit,
   );
 
 function listPacemakerObstacles(facts: ShutdownFacts): string[] {
@@ -61,50 +69,103 @@ function listPacemakerObstacles(facts: ShutdownFacts): string[] {
   ];
 }
 
-/** A shutdown with a time limit may be for a failing UPS, so these only warn then. */
-function listRisks({ nodes, running }: ShutdownFacts): string[] {
-  const locks = new Map(nodes.flatMap(({ guests }) => guests.map(({ lock, vmid }) => [vmid, lock])));
-  const busy = running.flatMap((guest) => {
-    const lock = locks.get(guest.vmid) ?? null;
-    return lock === null ? [] : `${guestName(guest)} is locked (${lock}), and cannot shut down until that ends.`;
-  });
-  const silent = nodes.flatMap(({ ceph, name }) =>
-    ceph?.hasNoout.ok === false ? `${name} cannot set noout in Ceph. ${ceph.hasNoout.error}` : [],
+/** `isRisk`: the guest may not shut down cleanly, or not start again. */
+function listLocks({ nodes, running }: ShutdownFacts): { text: string; isRisk: boolean }[] {
+  return nodes.flatMap(({ locks, name: node }) =>
+    locks.flatMap((found) => {
+      const { isStale, lock, vmid } = found;
+      const guest = running.find((known) => known.vmid === vmid);
+      const name = guest === undefined ? `Guest ${vmid}` : guestName(guest);
+      if (lock === 'backup' && !isStale)
+        return {
+          text: `The backup of ${name.replace('Guest', 'guest')} is stopped, and leaves no archive.`,
+          isRisk: false,
+        };
+      if (guest === undefined) return [];
+      if (!isStale)
+        return {
+          text: `${name} is locked by a running task (${lock}). Wait for it to end: a shutdown with a time limit interrupts it.`,
+          isRisk: true,
+        };
+      if (!isLeftOver(found)) return [];
+      const isHarmless = HARMLESS_LOCKS.includes(lock);
+      const effect = isHarmless
+        ? 'It shuts down cleanly, and the start removes the lock.'
+        : `It shuts down cleanly, but will not start again, because its disks may be incomplete. Check them, and run "${formatUnlock(found)}" on ${node}.`;
+      return { text: `${name} has a stale lock (${lock}). ${effect}`, isRisk: !isHarmless };
+    }),
   );
-  return [...busy, ...silent];
 }
 
+/** A shutdown with a time limit may be for a failing UPS, so these only warn then. */
+const listRisks = (facts: ShutdownFacts): string[] => [
+  ...listLocks(facts).flatMap(({ isRisk, text }) => (isRisk ? text : [])),
+  ...facts.nodes.flatMap(({ ceph, disabledUnits, name }) => [
+    ...(ceph?.hasNoout.ok === false ? [`${name} cannot set noout in Ceph. ${ceph.hasNoout.error}`] : []),
+    ...disabledUnits.flatMap(({ isMasked, unit }) =>
+      isMasked ? `${unit} is masked on ${name}, and will not start again. Run "systemctl unmask ${unit}" there.` : [],
+    ),
+  ]),
+];
+
+const needsOf = ({ kind, nodes, offline, rules }: ShutdownFacts) =>
+  describeNeeds(kind, rules, offline, nodes[0]?.fences === true);
+
 function listChecks(facts: ShutdownFacts, { killAfterS }: ShutdownRequest): Check[] {
-  const { disarming, obstacles, offline } = facts;
+  const { disarming, obstacles } = facts;
   const check = (id: string, title: string, state: Check['state'], sentences: readonly string[]): Check[] =>
     sentences.length === 0 ? [] : [{ id, title, state, detail: sentences.join(' ') }];
   const refusals =
     obstacles.length > 0 ? obstacles : [...(disarming.ok ? [] : [disarming.error]), ...listPacemakerObstacles(facts)];
   if (refusals.length > 0) return check('ready', 'The cluster cannot be shut down now', 'fail', refusals);
-  const absence = `The start does not wait for ${listed(offline)}, and HA may fence a node that is offline then.`;
+  const { isBlocked, warnings } = needsOf(facts);
+  const locks = listLocks(facts).flatMap(({ isRisk, text }) => (isRisk ? [] : text));
   return [
     ...check('risks', 'The shutdown may not be clean', killAfterS === null ? 'fail' : 'warn', listRisks(facts)),
-    ...check('offline', 'Offline nodes take no part', 'warn', offline.length === 0 ? [] : [absence]),
+    ...check('locks', 'Guests are locked', 'warn', locks),
+    ...check(
+      'offline',
+      isBlocked ? 'The cluster will not start by itself' : 'Offline nodes take no part',
+      'warn',
+      warnings,
+    ),
   ];
 }
 
-function listNotes({ hasQDevice, kind, nodes, running }: ShutdownFacts, { killAfterS }: ShutdownRequest): string[] {
+function listNotes(facts: ShutdownFacts, { killAfterS }: ShutdownRequest): string[] {
+  const { kind, nodes, rules, running } = facts;
+  const { containers = {}, nodes: known = [] } = nodes[0]?.pacemaker ?? {};
+  const remotes = known.filter(
+    ({ name, nodeId, state }) => nodeId === null && state !== 'offline' && !(name in containers),
+  );
+  const disabled = nodes.filter((node) => listBootUnits(facts, node).length > 0);
   const resources = (nodes[0]?.pacemaker?.resources ?? []).filter((one) => !one.isFenceDevice && one.nodes.length > 0);
   const limit =
     killAfterS === null
       ? 'If a guest does not stop, the nodes wait for your decision.'
       : `A guest that has not stopped after ${killAfterS} s is powered off.`;
   const ofGuests = `The nodes shut down ${counted(running.length, 'guest')} in reverse startup order. ${limit} `;
-  const ofResources = `Pacemaker stops ${kind === 'pacemaker' ? counted(resources.length, 'resource') : 'the HA services'} in the order of its constraints. If a stop fails, the nodes wait for you. `;
+  const ofResources = `Pacemaker stops ${kind === 'pacemaker' ? counted(resources.length, 'resource') : 'the HA services'} in the order of its constraints. If a stop fails, the nodes ${killAfterS === null ? 'wait for you' : `power off after ${killAfterS} s`}. `;
   const stopping =
     kind === 'pacemaker'
       ? `${ofResources}Anything that Pacemaker does not manage ends with its node. `
       : `${running.length > 0 ? ofGuests : ''}${resources.length > 0 ? ofResources : ''}`;
   return [
     `${stopping}The nodes then power off, even if this app has lost its connection.`,
+    ...(remotes.length > 0
+      ? [`The remote nodes stay on: ${listNames(remotes)}. They must be running at the start.`]
+      : []),
     `At their next boot, the nodes start what was running and resume HA, even if nobody opens this app. Once they have quorum, they wait up to ${WAIT_MINUTES} minutes for missing nodes, and as long for storage.`,
-    `Switch off ${hasQDevice ? 'the QDevice, ' : ''}external storage and switches after the nodes, and switch them on first.`,
-  ];
+    [
+      needsOf(facts).note,
+      disabled.length > 0
+        ? `The nodes also start the cluster services that are not enabled at boot on ${listNames(disabled)}.`
+        : '',
+    ]
+      .join(' ')
+      .trim(),
+    `Switch off ${rules.qdevice !== null ? 'the QDevice, ' : ''}external storage and switches after the nodes, and switch them on first.`,
+  ].filter((note) => note !== '');
 }
 
 function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
@@ -128,6 +189,7 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
   const monitors = nodes.filter(({ ceph }) => ceph?.isMonitor);
   const others = nodes.filter((node) => !monitors.includes(node));
 
+  if (kind !== 'pacemaker') add('Stop backups, and wait for other tasks', null);
   if (method === 'proxmox') add('Disarm HA', 'ha-manager crm-command disarm-ha ignore', first);
   if (method === 'proxmox-services') {
     add('Make HA ignore its resources', 'ha-manager set SID --state ignored', first);
@@ -150,6 +212,7 @@ function listSteps(facts: ShutdownFacts): PlannedHostStep[] {
   if (method === 'proxmox') add('Arm HA', 'ha-manager crm-command arm-ha', first);
   if (method === 'proxmox-services')
     add('Restore the states of the HA resources', 'ha-manager set SID --state STATE', first);
+  add('Check that everything keeps running', null);
   return steps;
 }
 

@@ -8,13 +8,18 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { connectTo, retryRefusedLogins } from '../adopted/membership/node-job.ts';
 import { wakeIfPossible } from '../off-nodes/wake.ts';
-import { describeProgress, findEnd, formatReportScript, listAwaited, readReport } from './progress.ts';
-import type { JobReport, JobReports } from './progress.ts';
-import { ShutdownRecords, type ShutdownRecord } from './records.ts';
+import { describeProgress } from './progress.ts';
+import { listOfflineHosts, ShutdownRecords, type ShutdownRecord } from './records.ts';
+import { findEnd, formatReportScript, listAwaited, readReport } from './reports.ts';
+import type { JobReports, Sightings } from './reports.ts';
+import { formatForceQuorum, formatJoin, JOINING_UNITS, startWithout } from './start-needs.ts';
+import { findLargestPart, listIdle } from './start-waits.ts';
+import { advanceSeen, PowerOffWatch } from './power-off-watch.ts';
 import { sendWakePackets } from './wake-packets.ts';
 
 const POLL_MS = 2000;
 const ASK_MS = 15_000;
+const JOIN_MS = 120_000;
 /** An app that has just started connects to some nodes later than to others. */
 const SILENT_MS = 30_000;
 
@@ -31,7 +36,9 @@ interface Listeners {
   warn(message: string): void;
 }
 
-type Node = ShutdownRecord['nodes'][number];
+type Node = Omit<ShutdownRecord['nodes'][number], 'nics'>;
+
+const NOTHING_SEEN: Sightings = { reports: new Map(), absent: new Map(), lingering: [] };
 
 const routeOf = ({ address, jump, port }: HostAddress): string => [address, port, jump].join();
 
@@ -41,7 +48,8 @@ export class Shutdowns {
   readonly #calms: boolean;
   readonly #records: ShutdownRecords;
   /** By the ID of the shutdown. */
-  readonly #reports = new Map<string, JobReports>();
+  readonly #sightings = new Map<string, Sightings>();
+  readonly #powerOff = new PowerOffWatch();
   /** When the jobs on all responding nodes were first seen to have ended. */
   readonly #endedMs = new Map<string, number>();
   readonly #logins = new WeakMap<RemoteHost, () => void>();
@@ -57,7 +65,7 @@ export class Shutdowns {
     this.#calms = calms;
     this.#fleet = fleet;
     this.#listeners = listeners;
-    this.#records = new ShutdownRecords(settingsDirectory, (message) => listeners.warn(message));
+    this.#records = new ShutdownRecords(settingsDirectory);
   }
 
   views(): ShutdownView[] {
@@ -107,7 +115,8 @@ export class Shutdowns {
     const hosts = this.#hostsOf(record);
     for (const former of this.#records.all)
       if (this.#hostsOf(former).some((host) => hosts.includes(host))) this.#records.replace(former, null);
-    this.#reports.set(record.id, new Map(record.nodes.map(({ name }) => [name, readReport('preparing')])));
+    const reports = new Map(record.nodes.map(({ name }) => [name, readReport('preparing')]));
+    this.#sightings.set(record.id, { ...NOTHING_SEEN, reports });
     this.#save(record, record);
   }
 
@@ -140,17 +149,38 @@ export class Shutdowns {
     if (!answers.some(({ kind }) => kind === answer)) throw new Error(`This is no longer possible. ${title}`);
     if (answer === 'dismiss') return this.#save(record, null);
     const reports = this.#reportsOf(record);
+    if (answer === 'join-nodes') return this.#joinIdleNodes(record);
     const guests = listAwaited(reports.values(), 'guests').map(Number);
-    const files = answer === 'force' ? guests.map((vmid) => `answer.force.${vmid}`) : [`answer.${answer}`];
+    const word = answer === 'force-quorum' ? 'skip-nodes' : answer;
+    const files = answer === 'force' ? guests.map((vmid) => `answer.force.${vmid}`) : [`answer.${word}`];
     const script = `cd ${quote(record.directory)} && touch ${quoteAll(files)}`;
     const responding = this.#hostsOf({ nodes: record.nodes.filter(({ name }) => reports.has(name)) });
     await Promise.all(responding.map((host) => connectTo(host).shell(script, ASK_MS)));
+    if (answer === 'force-quorum') await this.#forceQuorum(record);
     if (answer === 'skip-nodes') this.#save(record, { ...record, isGivenUp: true });
   }
 
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
+  }
+
+  async #joinIdleNodes(record: ShutdownRecord): Promise<void> {
+    const { needs } = record;
+    const idle = listIdle(this.#sightingsOf(record));
+    const hosts = this.#hostsOf({ nodes: listOfflineHosts(record).filter(({ name }) => idle.includes(name)) });
+    if (needs === undefined) return;
+    await Promise.all(hosts.map((host) => connectTo(host).shell(formatJoin(needs.kind, needs.rules), JOIN_MS)));
+  }
+
+  /** Only one node gets the command: its partition follows. */
+  async #forceQuorum(record: ShutdownRecord): Promise<void> {
+    const { directory, needs, nodes } = record;
+    const part = findLargestPart(this.#sightingsOf(record));
+    const [host] = this.#hostsOf({ nodes: nodes.filter(({ name }) => name === part?.node) });
+    if (needs === undefined || part === undefined || host === undefined) return;
+    const command = formatForceQuorum(needs.kind, startWithout(needs.rules, part.missing));
+    await connectTo(host).shell(`cd ${quote(directory)} && echo ${quote(command)} > answer.force-quorum`, ASK_MS);
   }
 
   /** Leaves out those whose hosts were removed, as those of an ended demo are. */
@@ -167,12 +197,16 @@ export class Shutdowns {
     );
   }
 
-  #hostsOf({ nodes }: Pick<ShutdownRecord, 'nodes'>): RemoteHost[] {
+  #hostsOf({ nodes }: { readonly nodes: readonly Node[] }): RemoteHost[] {
     return nodes.flatMap((node) => this.#hostOf(node) ?? []);
   }
 
-  #reportsOf({ id }: ShutdownRecord): JobReports {
-    return this.#reports.get(id) ?? new Map<string, JobReport>();
+  #sightingsOf({ id }: ShutdownRecord): Sightings {
+    return this.#sightings.get(id) ?? NOTHING_SEEN;
+  }
+
+  #reportsOf(record: ShutdownRecord): JobReports {
+    return this.#sightingsOf(record).reports;
   }
 
   #clusterIdOf(record: ShutdownRecord): string | null {
@@ -201,7 +235,15 @@ export class Shutdowns {
       return { name, host, activity: report === undefined ? null : (report.lines.at(-1) ?? '') };
     });
     const { cluster, id } = record;
-    return { id, cluster, clusterId: this.#clusterIdOf(record), nodes, ...describeProgress(record, reports) };
+    return {
+      id,
+      cluster,
+      clusterId: this.#clusterIdOf(record),
+      nodes,
+      offlineHosts: listOfflineHosts(record).map(({ host }) => host),
+      isSeenOff: record.seen === 'off',
+      ...describeProgress(record, this.#sightingsOf(record)),
+    };
   }
 
   #save(known: ShutdownRecord, next: ShutdownRecord | null): void {
@@ -220,13 +262,24 @@ export class Shutdowns {
     this.#shown = shown;
   }
 
-  async #poll({ directory, id, nodes }: ShutdownRecord): Promise<void> {
-    const answers = await Promise.all(nodes.map((node) => this.#ask(node, directory)));
-    const reports = new Map(nodes.flatMap(({ name }, index) => (answers[index] ? [[name, answers[index]]] : [])));
+  async #poll(polled: ShutdownRecord): Promise<void> {
+    const { directory, id, nodes } = polled;
+    const answers = await Promise.all(nodes.map((node) => this.#ask(node, formatReportScript(directory))));
+    const reports = new Map(
+      nodes.flatMap(({ name }, index) => (answers[index] ? [[name, sanitized(readReport(answers[index]))]] : [])),
+    );
+    const isStopping = polled.seen !== 'off' && polled.start === undefined;
+    const hosts = isStopping ? nodes.map((node) => ({ name: node.name, host: this.#hostOf(node) })) : [];
+    const [absent, { isRefusing, lingering }] = await Promise.all([
+      this.#askOffline(polled, reports),
+      this.#powerOff.check(hosts, reports),
+    ]);
     // An answer of the administrator may have changed the record meanwhile.
-    const record = this.#records.all.find((known) => known.id === id);
+    let record = this.#records.all.find((known) => known.id === id);
     if (record === undefined || this.#isClosed) return;
-    this.#reports.set(id, reports);
+    this.#sightings.set(id, { reports, absent, lingering });
+    const seen = advanceSeen(record, reports, lingering, isRefusing);
+    if (seen !== record.seen) this.#save(record, (record = { ...record, seen }));
     const end = findEnd(record, reports, Date.now());
     const endedMs = this.#endedMs.get(id) ?? Date.now();
     if (end !== undefined) this.#endedMs.set(id, endedMs);
@@ -235,17 +288,28 @@ export class Shutdowns {
     else if (record.start !== undefined && reports.size > 0) this.#wakeRest(record, reports);
   }
 
-  async #ask(node: Node, directory: string): Promise<JobReport | null> {
+  /** These nodes matter only while the others wait for quorum. */
+  async #askOffline(record: ShutdownRecord, reports: JobReports): Promise<Sightings['absent']> {
+    const { needs } = record;
+    const absent = new Map<string, 'idle' | 'running'>();
+    if (needs === undefined || findLargestPart({ ...NOTHING_SEEN, reports }) === undefined) return absent;
+    const script = `systemctl is-active ${quote(JOINING_UNITS[needs.kind][0] ?? '')}; exit 0`;
+    const asking = listOfflineHosts(record).map(async (node) => {
+      const state = await this.#ask(node, script);
+      if (state !== null) absent.set(node.name, /^(inactive|failed)/.test(state) ? 'idle' : 'running');
+    });
+    await Promise.all(asking);
+    return absent;
+  }
+
+  /** Null when the node does not respond. */
+  async #ask(node: Node, script: string): Promise<string | null> {
     const host = this.#hostOf(node);
     if (host === undefined) return null;
     const retryLogin = this.#logins.get(host) ?? retryRefusedLogins(host);
     this.#logins.set(host, retryLogin);
     retryLogin();
-    const asking = runReading(() => connectTo(host).shell(formatReportScript(directory), ASK_MS));
-    return asking.then(
-      (printed) => sanitized(readReport(printed)),
-      () => null,
-    );
+    return runReading(async () => connectTo(host).shell(script, ASK_MS)).catch(() => null);
   }
 
   /** The first node that is up can reach subnets that this computer cannot. */

@@ -26,8 +26,8 @@ const MIN_COUNTED = 25;
 
 const CLUSTER_FIREWALL_GAP = createGap(
   'The network',
-  'no packets arrive, and the cluster firewall allows Corosync only between the addresses in corosync.conf',
-  'The firewall allows the new addresses once corosync.conf lists them. Check that nothing else blocks them.',
+  'no packets arrive, and the cluster firewall allows Corosync only on the links in corosync.conf',
+  'The firewall allows the new link once corosync.conf lists it. Check that nothing else blocks it.',
 );
 
 const getName = ({ hosts }: PathPlan, id: number): string => hosts.find((host) => host.id === id)?.name ?? `host ${id}`;

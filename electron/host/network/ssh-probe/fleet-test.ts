@@ -1,4 +1,5 @@
 /** Finds the hosts, the addresses and the ports for a test that the user starts on hosts without the agent. */
+import type { PathKey } from '../../../../agent/core/probe/changed-paths.ts';
 import { namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { enginePorts } from '../../../../agent/core/probe/plan.ts';
 import type { NetworkTestRequest } from '../../api.ts';
@@ -8,7 +9,6 @@ import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { clusterTextOf } from '../../read-host/host-reading.ts';
 import { clusterParticipants, freeParticipants, type Host, type Participant } from '../participants.ts';
 import type { SshHost, SshTest } from './measure-over-ssh.ts';
-import type { PathKey } from './paths.ts';
 
 type Request = Pick<NetworkTestRequest, 'clusterId' | 'freeHostIds'>;
 

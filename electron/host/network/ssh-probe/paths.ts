@@ -3,6 +3,7 @@ import { familyOf } from '../../../../agent/core/conf/address.ts';
 import { model, parse, plainAddress } from '../../../../agent/core/conf/index.ts';
 import { entryOfLink } from '../../../../agent/core/conf/machines/ports.ts';
 import type { Gap, TestedHosts } from '../../../../agent/core/health/network/facts.ts';
+import type { PathKey } from '../../../../agent/core/probe/changed-paths.ts';
 import { enginePorts, SIZES, TEST_PORT } from '../../../../agent/core/probe/plan.ts';
 import type { LinkAddress } from '../../../../agent/rpc/api.ts';
 import { resolveAddress, type HostFacts } from './host-facts.ts';
@@ -13,12 +14,6 @@ export interface TestHost {
   readonly name: string;
   /** IP addresses or host names. */
   readonly addresses: readonly LinkAddress[];
-}
-
-export interface PathKey {
-  readonly from: number;
-  readonly to: number;
-  readonly link: number;
 }
 
 export interface TestScope {
@@ -129,6 +124,7 @@ export function planPaths(
   requested: Course,
 ): PathPlan {
   const getPort = enginePorts(conf);
+  const getRunningPort = enginePorts(running);
   const ipVersion = getIpVersion(conf);
   const ends = hosts.flatMap((host) =>
     host.addresses.map(({ link, address: word }): End => {
@@ -151,7 +147,11 @@ export function planPaths(
     listed.some((entry) => entry.link === link && plainAddress(entry.address) === plainAddress(word));
   const paths = pairs.map(({ key, source, target }, index): Path => {
     const both = [source, target];
-    const mayOpenLater = both.some((end) => (end.facts?.clusterFirewall ?? null) !== null) && !both.every(isListed);
+    const hasNewPort = getPort(key.link) !== getRunningPort(key.link);
+    // The firewall of our agent also follows the ports in corosync.conf.
+    const mayOpenLater = both.some(
+      ({ facts: own }) => own?.clusterFirewall && (!both.every(isListed) || (hasNewPort && !own.isProxmox)),
+    );
     const path = { ...key, isLinkUp: isLinkUp(key), mayOpenLater };
     const obstacles = both.flatMap((end) => findObstacle(end) ?? []);
     if (obstacles.length > 0 || source.address === null || target.address === null)

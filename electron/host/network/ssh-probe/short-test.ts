@@ -1,5 +1,6 @@
 /** The short network test before a change of a cluster without the agent. */
 import type { NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
+import { findBlockedPaths, type PathKey } from '../../../../agent/core/probe/changed-paths.ts';
 import { networkChecks, notTested, testedBeforeChange } from '../../../../agent/core/probe/checks.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
@@ -12,9 +13,15 @@ const COURSE = { packets: 200, intervalMs: 5, soakS: 0 };
 const allowClockOffset = (found: NetworkFinding): NetworkFinding =>
   found.id === 'clock' ? { ...found, severity: 'warning' } : found;
 
+interface TestedLinks {
+  readonly checks: Check[];
+  readonly isBlocked: (path: PathKey) => boolean;
+}
+
 /** Never rejects: a test that cannot run is a warning. A fault fails its check only when a second test confirms it. */
-export async function checkLinksOverSsh(test: SshTest): Promise<Check[]> {
+export async function testLinksOverSsh(test: SshTest): Promise<TestedLinks> {
   let checks: Check[];
+  let isBlocked: TestedLinks['isBlocked'] = () => false;
   try {
     const { result, findings } = await testedBeforeChange(async () => {
       test.signal?.throwIfAborted();
@@ -23,8 +30,9 @@ export async function checkLinksOverSsh(test: SshTest): Promise<Check[]> {
       return { ...measured, findings: measured.findings.map(allowClockOffset) };
     });
     checks = networkChecks(result, findings);
+    isBlocked = findBlockedPaths(result, findings);
   } catch (error) {
     checks = [notTested(new Error(messageOf(error)))];
   }
-  return checks.map((check, index) => ({ ...check, id: `links-${index + 1}` }));
+  return { checks: checks.map((check, index) => ({ ...check, id: `links-${index + 1}` })), isBlocked };
 }

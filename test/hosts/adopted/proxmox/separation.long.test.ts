@@ -110,10 +110,17 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     const dropIn = '[Service]\nExecStopPost=-sh /root/end-sessions\n';
     writeFileSync(on.hosts.path('hp3', 'etc/systemd/system/pve-cluster.service.d/end-sessions.conf'), dropIn);
     await on.run('hp3', 'systemctl daemon-reload');
+    // Before Proxmox VE 9.3, the cluster has no ID.
+    const id = await on.run(
+      'hp3',
+      'cd /etc/pve; [ -s cluster-id ] || echo abcdefghijklmnopqrst > cluster-id; cat cluster-id',
+    );
     await on.finish(on.app.api.separateNode(on.cluster.id, on.nodeIdOf('hp3'), agreeTo(plan)), 'done');
     await on.run('hp3', 'test -e /run/ssh-was-cut || { journalctl -n 40 -u pve-cluster -u ssh; exit 1; }');
 
     await on.assertStandalone('hp3');
+    assert.notEqual(await on.run('hp3', '[ ! -e /etc/pve/cluster-id ] || cat /etc/pve/cluster-id'), id);
+    assert.equal(await on.run('hp1', 'cat /etc/pve/cluster-id'), id);
     assert.equal(await on.run('hp3', 'ls /etc/pve/ha; cat /etc/pve/nodes/hp3/qemu-server/300.conf'), 'memory: 64');
     const saved = await on.run(
       'hp3',

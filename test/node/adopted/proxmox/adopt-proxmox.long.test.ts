@@ -231,6 +231,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
     await until('a tree without pve3', 10_000, () => !readSharedConf().includes('pve3'));
+    // The leftover guest would be a warning in the later tests.
+    for (const name of NAMES) rmSync(hosts.path(name, 'etc/pve/nodes/pve3/qemu-server/100.conf'), { force: true });
   });
 
   test('checking a join changes nothing on the new host; the join names the refusal of pvecm', async () => {

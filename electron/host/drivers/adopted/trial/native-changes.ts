@@ -3,6 +3,7 @@
  * test/unit/adopted/native-changes.test.ts runs the steps whose commands are in the shell libraries. Pure.
  */
 import type { TimerChange } from '../../../../../agent/core/conf/watchdogs/dependent-timers.ts';
+import { AUTHKEY } from '../../../../../agent/core/conf/encryption.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { runsDaemonOf } from '../../../../../agent/core/health/baseline/from-observation.ts';
 import { valueOf, type Observation } from '../../../../../agent/core/health/observation/observation.ts';
@@ -55,6 +56,11 @@ export function describeInstall(proxmox: boolean) {
   const purpose = `Back up corosync.conf and install the new file${proxmox ? ', which pmxcfs copies to all nodes' : ''}`;
   return { conf, next, backUp, replace, change: { purpose, commands: [backUp, replace] } };
 }
+
+export const INSTALL_KEY: NativeChange = {
+  purpose: 'Install the new authkey, which arrives on standard input',
+  commands: [`mv -f ${AUTHKEY}.ringmaster ${AUTHKEY}`],
+};
 
 export const RELOAD_COMMAND = 'corosync-cfgtool -R';
 export const RELOAD: NativeChange = { purpose: 'Reload Corosync on all nodes', commands: [RELOAD_COMMAND] };

@@ -164,6 +164,7 @@ export async function rehearseTrial(survey: Survey, request: TrialRequest): Prom
       method: plan.method,
       disarmedBy: disarm?.by ?? null,
       raisesTimers: (request.timers?.size ?? 0) > 0,
+      createsAuthkey: plan.createsAuthkey === true,
       changesQDevice: [...trial.settings.values()].some(({ changesQDevice }) => changesQDevice),
       hasSafeRollback: [...trial.settings.values()].every(({ hasSafeRollback }) => hasSafeRollback),
       mayRunQDevice: taking.some(({ observation }) => runsDaemon(observation, 'corosync-qdevice') !== false),

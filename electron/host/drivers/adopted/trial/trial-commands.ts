@@ -8,7 +8,7 @@ import { trimLibraries } from '../../../node-scripts/trim-libraries.ts';
 import { readNote } from '../../../task-log/change-notes.ts';
 import { describeRearming } from './native-changes.ts';
 import type { RehearsedCommand, Rehearsal, Round } from './rehearsal.ts';
-import { formatSums } from './trial-host.ts';
+import { formatSums, KEY_INPUT } from './trial-host.ts';
 import { planTrimming, type TrialNeeds } from './unused-functions.ts';
 
 /** `turns`: the nodes that make a change at the same time, in the order of these groups. */
@@ -107,7 +107,7 @@ function formatPrint(text: string): string {
 function formatRound({ commands, isWait }: Round, texts: Texts): string {
   const formatInput = ({ files }: RehearsedCommand): string =>
     Object.entries(trimFiles(files, texts))
-      .map(([name, text]) => `${name}=${texts.add(name, text)}`)
+      .map(([name, text]) => `${name}=${name === KEY_INPUT ? 'print_new_key' : texts.add(name, text)}`)
       .join(' ');
   return [...Map.groupBy(commands, ({ script }) => script)]
     .map(([script, same]) => {
@@ -138,6 +138,12 @@ function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true
     })
     .join('\n\n');
 }
+
+/** The script creates its own key, so that its text holds no secret. */
+const CREATE_KEY = `
+new_key=$(head -c 256 /dev/urandom | base64)
+print_new_key() { printf '%s\\n' "$new_key" | base64 -d; }
+`;
 
 // shellcheck allow SC2116: zsh splits only the output of a command into words.
 // shellcheck allow unquoted texts: The same holds for them as in formatRounds().
@@ -185,7 +191,7 @@ wait_for() {
 start() { how=$1; shift; for target; do "$how" "$target" & started="$started $!"; done; files=; }
 finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
 
-${texts.format()}
+${texts.format()}${rehearsal.needs.createsAuthkey ? CREATE_KEY : ''}
 files='' started='' renewer='' kept=''
 end() {
   [ -z "$renewer" ] || kill "$renewer"

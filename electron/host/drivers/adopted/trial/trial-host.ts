@@ -13,6 +13,7 @@ import type { NativeChange } from '../../../api/commands.ts';
 import { runReading } from '../../../command-scope.ts';
 import {
   ADDRESS_TIMER_FILES,
+  AUTHKEY_SHELL,
   FIREWALL_SHELL,
   HA_SHELL,
   NODE_SHELL,
@@ -32,6 +33,7 @@ import {
   describeInstall,
   describeServices,
   describeTimerStart,
+  INSTALL_KEY,
   KEEP,
   RELOAD,
   RELOAD_COMMAND,
@@ -57,6 +59,9 @@ const dir = TRIAL_DIRECTORY;
 const STEP_MS = 20_000;
 const START_MS = 120_000;
 const CHECK_MS = 60_000;
+
+/** The name of the new authkey among the files on standard input. */
+export const KEY_INPUT = 'authkey';
 
 /** The form in which a node stores the reason of a rollback. */
 export const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400).trimEnd();
@@ -204,6 +209,15 @@ done
 give_up 77 'its rollback timer does not start'
 `;
     await this.#must(formatNote(describeTimerStart(this.#seen)) + script, CHECK_MS, stdin);
+  }
+
+  /** `key`: in base64. The rollback timer may end the trial meanwhile. */
+  async installKey(id: string, key: string): Promise<void> {
+    const script = `${AUTHKEY_SHELL}\n${NOT_ROLLED_BACK}
+install_key ${dir} || exit 74
+[ ! -e ${dir}/decided ] || restore_key ${dir}
+${NOT_ROLLED_BACK}`;
+    await this.#step(id, script, STEP_MS, INSTALL_KEY, `${KEY_INPUT} ${key}\n`);
   }
 
   /** Puts the file on trial into its place. On Proxmox VE one node does it for all. */
@@ -397,9 +411,9 @@ rollback_timer_runs || leave_no_trace`;
   }
 
   /** Only while this trial is the one on the node. */
-  #step(id: string, script: string, withinMs: number, change: NativeChange | null = null): Promise<string> {
+  #step(id: string, script: string, withinMs: number, change: NativeChange | null = null, stdin = ''): Promise<string> {
     const mine = `grep -qx id=${quote(id)} ${dir}/settings 2>/dev/null || { echo 'this change has already ended there'; exit ${EXIT.otherTrial}; }`;
-    const step = this.#must(formatNote(change) + `${NODE_SHELL}\n${mine}\n${script}`, withinMs);
+    const step = this.#must(formatNote(change) + `${NODE_SHELL}\n${mine}\n${script}`, withinMs, stdin);
     // The rollback timers of the other nodes keep running, so a trial cannot wait for a silent node.
     return unlessSilent(this.#ssh.silence, step, `${this.name} is not responding.`);
   }

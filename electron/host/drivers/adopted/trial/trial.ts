@@ -15,6 +15,7 @@ import { runsCorosync, runsPacemaker, clockOf } from '../../../../../agent/core/
 import type { Procedure, Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import { withFullStop } from '../../../../../agent/core/typography.ts';
+import { newAuthkey } from '../../../../../agent/os/authkey.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { sharedTextOf, diskTextOf } from '../../../read-host/host-reading.ts';
@@ -63,7 +64,7 @@ export interface TrialRequest {
 /** The steps of a trial, for the procedure's list. */
 export function trialSteps(
   { manager }: Pick<Survey, 'manager'>,
-  { method }: ApplyPlan,
+  { createsAuthkey, method }: ApplyPlan,
   disarm: Disarmed | null = null,
   timers: ReadonlyMap<number, NodeTimers> = new Map(),
 ) {
@@ -81,6 +82,7 @@ export function trialSteps(
     },
     ...(disarm === null ? [] : [disarmStep(disarm)]),
     ...(timers.size === 0 ? [] : [timersStep(mergeTimers(timers))]),
+    ...(createsAuthkey ? [AUTHKEY_STEP] : []),
     {
       id: 'install',
       title: 'Install the new corosync.conf, and keep the old one as corosync.conf.bak',
@@ -90,6 +92,8 @@ export function trialSteps(
     { id: 'read-back', title: 'Check the running configuration on every node', command: 'corosync-cmapctl' },
   ];
 }
+
+const AUTHKEY_STEP = { id: 'authkey', title: 'Install a new authkey on every node', command: 'corosync-keygen' };
 
 export const HEALTH_STEP = {
   id: 'health',
@@ -196,6 +200,15 @@ function settingsOf({ settings }: RunningTrial, nodeId: number): TimerSettings {
   return found;
 }
 
+/** Runs before the file is installed, because pmxcfs then reloads Corosync by itself. */
+async function installKey({ meta, nodes }: RunningTrial, say: Say): Promise<void> {
+  const key = newAuthkey();
+  await onAll(nodes, async ({ host, name }) => {
+    await host.installKey(meta.id, key);
+    say(`${name}: installed`);
+  });
+}
+
 /** Puts the file on every node. */
 async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
   const { baseline, meta, nodes, survey } = trial;
@@ -273,6 +286,7 @@ export async function runTrial(
         );
       if (timers !== undefined && timers.size > 0)
         await procedure.step('timers', (say) => raiseTimers(trial.meta.id, trial.nodes, timers, say));
+      if (request.plan.createsAuthkey) await procedure.step(AUTHKEY_STEP.id, (say) => installKey(trial, say));
       await procedure.step('install', (say) => installTrial(trial, say));
       await procedure.step('effect', (say) => effectTrial(trial, say, signal));
       await procedure.step('read-back', (say) => readBackTrial(trial, say));

@@ -8,6 +8,7 @@ export interface TrialNeeds {
   readonly method: Method;
   readonly disarmedBy: Disarmed['by'] | null;
   readonly raisesTimers: boolean;
+  readonly createsAuthkey: boolean;
   readonly changesQDevice: boolean;
   readonly hasSafeRollback: boolean;
   /** These four are false only when that is known for every node. */
@@ -29,6 +30,7 @@ const listFeatures = (needs: TrialNeeds): Trimming['features'] => ({
   'unsafe-rollback': !needs.hasSafeRollback,
   ha: needs.disarmedBy !== null,
   timers: needs.raisesTimers,
+  authkey: needs.createsAuthkey,
   pacemaker: needs.mayRunPacemaker,
   sbd: needs.mayRunSbd,
   qdevice: needs.mayRunQDevice || needs.changesQDevice,
@@ -46,6 +48,7 @@ function listStubs(needs: TrialNeeds): Trimming['stubs'] {
     ...(disarmedBy !== 'proxmox-services' && { start_ha_services: ':' }),
     ...(disarmedBy !== 'pacemaker' && { end_maintenance: ':' }),
     ...(!needs.raisesTimers && { restore_timers: ':' }),
+    ...(!needs.createsAuthkey && { put_back_key: ':' }),
     ...(!needs.changesQDevice && { restart_qdevice: ':' }),
     ...(!needs.mayRunPacemaker && { pacemaker_nodes: ':', is_dc: 'false', has_joined_pacemaker: 'false' }),
     ...(!needs.mayRunSbd && { sbd_start_delay: 'echo 0' }),

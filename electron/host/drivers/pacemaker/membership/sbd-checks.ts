@@ -1,4 +1,5 @@
 /** Checks a change of the membership against sbd on the members. Pure. */
+import { quorumInEffect } from '../../../../../agent/core/conf/quorum-options.ts';
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
 import { whyNoNewcomer } from '../../../../../agent/core/pacemaker/fencing/newcomer.ts';
 import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
@@ -12,7 +13,7 @@ export const findClusterSbd = (members: readonly (Sbd | null)[]): Sbd | null =>
 export function checkTieBreaker(cluster: Sbd | null, after: string, state: 'fail' | 'warn'): Check[] {
   const { nodelist, quorum } = model(parse(after));
   if (cluster === null || cluster.hasDisk || nodelist.length % 2 === 1) return [];
-  if (quorum.device !== null || quorum.autoTieBreaker) return [];
+  if (quorum.device !== null || quorumInEffect(model(parse(after))).autoTieBreaker) return [];
   const detail = `The cluster uses sbd without a disk, and would have ${nodelist.length} nodes. If half of them fail or are cut off, the watchdog resets all the others too. Add a QDevice first, or stop the cluster and set auto_tie_breaker: 1 in the quorum section of corosync.conf.`;
   return [{ id: 'tie-breaker', title: 'sbd has a tie breaker', state, detail }];
 }

@@ -1,0 +1,69 @@
+/** The reasons why a drill would harm the other nodes, or could not be measured. Each is a sentence. Pure. */
+import { cmapOf } from '../conf/cmap.ts';
+import { listed } from '../conf/named-node.ts';
+import { modelOf } from '../conf/read-model.ts';
+import { parse } from '../conf/syntax.ts';
+import type { Facts } from '../health/cluster/facts.ts';
+import { findPacemaker } from '../health/cluster/pacemaker.ts';
+import { forecastMembership } from '../health/forecast/membership.ts';
+import type { Fault } from './drill.ts';
+
+const CUT_POWER = 'Cut its power instead.';
+
+/** Pacemaker follows the quorum of Corosync, also where the /etc/pve of our agent would need more. */
+function keepsQuorumAlone({ cluster }: Facts, victim: string): boolean {
+  const { notStoring: _, ...quorum } = cluster.quorum;
+  const idsOf = (isVictim: boolean): number[] =>
+    cluster.nodes.flatMap(({ name, nodeId }) => ((name === victim) === isVictim ? nodeId : []));
+  const loss = { nodeIds: idsOf(false), withoutQDevice: idsOf(true) };
+  return forecastMembership({ ...cluster, quorum, deciding: 'corosync' }, loss).quorate;
+}
+
+/** The cases of pe_can_fence (lib/pengine/utils.c) for a partition without quorum. */
+function listPacemakerHazards(facts: Facts, victim: string): string[] {
+  const pacemaker = findPacemaker(facts);
+  if (pacemaker === null) return [];
+  const { cib, nameOf, workloads } = pacemaker;
+  if (cib?.options.fencing === undefined)
+    return [`no-quorum-policy could not be read, so it is unknown whether ${victim} would fence the other nodes.`];
+  if (facts.cluster.ignoresQuorum)
+    return [
+      `no-quorum-policy is ignore, so ${victim} could fence the other nodes without quorum. Set it to stop, or cut the power instead.`,
+    ];
+  const remotes = workloads.flatMap(({ id, nodes }) =>
+    id in (cib.options.remoteAddresses ?? {}) && nodes.map(nameOf).includes(victim) ? id : [],
+  );
+  return remotes.length === 0
+    ? []
+    : [
+        `${victim} could fence ${listed(remotes)} without quorum, because it holds the Pacemaker Remote connection. Move that first, or cut the power instead.`,
+      ];
+}
+
+/** An isolated node still reaches the fence devices, so nothing may allow it to use them. */
+export function listIsolationHazards(facts: Facts, conf: string, victim: string): string[] {
+  if (keepsQuorumAlone(facts, victim))
+    return [`${victim} would keep quorum too, so either side could fence the other. ${CUT_POWER}`];
+  const { device, waitForAll } = modelOf(conf).quorum;
+  // qdevice_net_algo_lms_disconnected in qdevice-net-algo-lms.c.
+  if (device?.algorithm === 'lms' && waitForAll)
+    return [
+      `With the algorithm lms and wait_for_all, ${victim} may keep the votes of the QDevice, so either side could fence the other. ${CUT_POWER}`,
+    ];
+  return listPacemakerHazards(facts, victim);
+}
+
+/** The values of syslog_priority that hide a new membership. A lost link or token is logged one level below. */
+const ABOVE_NOTICE = ['warning', 'err', 'crit', 'alert', 'emerg'];
+
+/** The times of a drill come from the messages that Corosync sends to syslog. */
+export function listLoggingGaps(conf: string, { kind }: Fault): string[] {
+  const hiding = kind === 'link' ? ['notice', ...ABOVE_NOTICE] : ABOVE_NOTICE;
+  return [...cmapOf(parse(conf))].flatMap(([key, value]) => {
+    const name = /^logging\.(?:logger_subsys\.(?:KNET|TOTEM|QUORUM|QDEVICE)\.)?(\w+)$/.exec(key)?.[1];
+    const isOff = name === 'to_syslog' && value === 'no';
+    return isOff || (name === 'syslog_priority' && hiding.includes(value))
+      ? `The drill could not be measured, because corosync.conf has "${name}: ${value}". Set it to ${isOff ? 'yes' : 'info'}.`
+      : [];
+  });
+}
