@@ -55,7 +55,7 @@ const INIT = `set -e
 crm cluster init -y -n sap --skip-csync2-sync ${LINKS}
 crm configure load update - <<'END'
 primitive power stonith:fence_lab params pcmk_host_list="hp1 hp2"
-primitive app ocf:pacemaker:Dummy meta resource-stickiness=100
+primitive app ocf:pacemaker:Dummy op monitor interval=10s meta resource-stickiness=100
 property stonith-enabled=true
 END`;
 

@@ -31,7 +31,8 @@ cibadmin --empty > cib.xml
 export CIB_file=/var/lib/pacemaker/cib/cib.xml
 crm_attribute --type crm_config --name stonith-enabled --update false
 crm_attribute --type crm_config --name dc-deadtime --update 2s
-cibadmin --create --scope resources --xml-text '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>'
+cibadmin --create --scope resources --xml-text '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy">
+<operations><op id="dummy-monitor" name="monitor" interval="10s"/></operations></primitive>'
 chown hacluster:haclient cib.xml
 systemctl start corosync pacemaker`;
 

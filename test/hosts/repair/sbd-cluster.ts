@@ -81,7 +81,8 @@ crm_attribute --name startup-fencing --update false
 crm_attribute --name stonith-timeout --update 150
 cibadmin --create --scope resources --xml-text '<primitive id="power" class="stonith" type="fence_lab"/>'
 crm_resource --resource power --set-parameter pcmk_host_list --parameter-value 'hp1 hp2 hp3'
-cibadmin --create --scope resources --xml-text '<primitive id="app" class="ocf" provider="pacemaker" type="Dummy"/>'
+cibadmin --create --scope resources --xml-text '<primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+<operations><op id="app-monitor" name="monitor" interval="10s"/></operations></primitive>'
 chown hacluster:haclient $CIB_file
 systemctl start corosync ${shape.quorum?.includes('device') ? 'corosync-qdevice' : ''}
 timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *${hosts.length}"; do sleep 0.3; done'
