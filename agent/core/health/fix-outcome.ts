@@ -1,7 +1,7 @@
 /** Decides whether a fix has worked: its finding is gone, and its check passes. Repair and "Check again" share this. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { withFullStop } from '../typography.ts';
-import type { CheckResult } from './checks/answers.ts';
+import { staysUnknown, type CheckResult } from './checks/answers.ts';
 import { HA_FAILED } from './checks/ha-faults.ts';
 import type { Checkup } from './full-check/checkup.ts';
 import { UNCHECKED_SUBJECTS } from './full-check/unchecked.ts';
@@ -82,7 +82,7 @@ export function evaluateFix(
   const results = verdict.checks.find(({ id }) => id === target.check)?.results.filter(isRelevant) ?? [];
   const failed = results.find(({ answer }) => answer === 'no')?.finding;
   if (failed !== undefined) return { state: 'fails', finding: failed };
-  const open = results.find(({ answer }) => answer === 'unknown');
+  const open = results.find((result) => result.answer === 'unknown' && !staysUnknown(result));
   if (open === undefined) return { state: 'fixed' };
   return {
     state: 'unknown',

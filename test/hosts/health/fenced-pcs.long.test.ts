@@ -96,7 +96,12 @@ describe('a fenced node of a pcs cluster', { skip: whyNoHosts() }, () => {
     const [hp1, , hp3] = rig.cluster.nodes;
     const unit = String.raw`[Service]\nExecStart=/bin/sleep infinity\n`;
     await runOnAll(rig, `printf '${unit}' > /etc/systemd/system/till.service; systemctl daemon-reload`);
-    await create(rig, '<primitive id="till" class="systemd" type="till"/>', location('till', 'hp1', 100));
+    const monitor = '<operations><op id="till-monitor" name="monitor" interval="30s"/></operations>';
+    await create(
+      rig,
+      `<primitive id="till" class="systemd" type="till">${monitor}</primitive>`,
+      location('till', 'hp1', 100),
+    );
     await waitUntil(rig, runsOn('till', 'hp1'));
     const readPid = (): Promise<string> => hp1.run('systemctl show -p MainPID till');
     const pid = await readPid();

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planDrill } from '../../../agent/core/drill/plan.ts';
+import { compareChecks, listPassed } from '../../../agent/core/health/baseline/new-failures.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
+import { evaluateFix } from '../../../agent/core/health/fix-outcome.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
@@ -123,6 +125,26 @@ test('the cause is the most telling line, and the worse of two tests counts', ()
   );
 });
 
+const UNDECIDED: readonly Case[] = [
+  { standby: result(1, BOGUS), after: DATA },
+  { standby: result(1, BOGUS), home: result(1, BOGUS) },
+  { standby: result(1, BOGUS, 'custom'), home: '', agent: 'ocf:site:Array' },
+  { standby: result(124) },
+];
+
+test('a repair does not wait for a start that no test can judge, and Keep still notices a new fault', () => {
+  const broken = forecast({ standby: result(1, BOGUS) }).assessment.verdict.checks;
+  for (const given of UNDECIDED) {
+    const { assessment, check } = forecast(given);
+    assert.equal(check, 'unknown');
+    const target = { fault: 'fencing-disabled', check: 'recovery', nodes: [], subjects: [], sources: [] } as const;
+    assert.deepEqual(evaluateFix(target, { assessment, checkup: null }), { state: 'fixed' });
+    const passed = listPassed(assessment.verdict.checks);
+    assert.deepEqual(compareChecks(passed, assessment.verdict.checks).losses, []);
+    assert.equal(compareChecks(passed, broken).losses[0]?.key, 'check:recovery');
+  }
+});
+
 test('a drill may try a start that no test can judge, but not one that is known to fail', () => {
   const listRefusals = (given: Case): string => {
     const { assessment, effects } = forecast(given);
@@ -131,6 +153,6 @@ test('a drill may try a start that no test can judge, but not one that is known 
     const scene = { facts: assessment.facts, checks, forecast: predicted, obstacles: [], warnings: [] };
     return planDrill(scene, { fault: { kind: 'power', node: 'db1' }, guests: null, watch: null }).refusals.join(' ');
   };
-  assert.doesNotMatch(listRefusals({ standby: result(1, BOGUS), after: DATA }), /www|Failover/);
+  for (const given of UNDECIDED) assert.doesNotMatch(listRefusals(given), /www|Failover/);
   assert.match(listRefusals({ standby: result(1, BOGUS) }), /"Failover" fails.*does not recover www/);
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listUnmonitored } from '../../../agent/core/health/checks/answers.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
+import { evaluateFix } from '../../../agent/core/health/fix-outcome.ts';
 import { findMissingWorkloads } from '../../../agent/core/health/missing-workloads.ts';
 import { known, valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeServices } from '../../../agent/core/health/topology/services.ts';
@@ -56,6 +57,10 @@ for (const [name, answers, unknown] of CASES)
     assert.equal(/Not checked: whether (.*) (?:is|are) running/.exec(stop)?.[1] ?? '', unknown.join(' and '));
     // An operation must not wait for an answer that cannot come.
     assert.deepEqual(findMissingWorkloads({ before: assessment, now: assessment, guests: null, restores: true }), []);
+    for (const subjects of [[], ['web'], ['mail']]) {
+      const target = { fault: 'ha-failed', check: 'workloads', nodes: [], subjects, sources: [] } as const;
+      assert.equal(evaluateFix(target, { assessment, checkup: null }).state, 'fixed');
+    }
   });
 
 test('while HA is paused, a guest passes only if its process is seen', () => {

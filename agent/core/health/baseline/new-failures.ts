@@ -1,5 +1,5 @@
 /** Finds the checks that passed when a trial began, and fail now. The snapshots cover the first three checks in more detail. */
-import type { Check } from '../checks/answers.ts';
+import { staysUnknown, type Check } from '../checks/answers.ts';
 import { isCausedBy } from '../faults/catalogue.ts';
 import type { CheckId } from '../finding.ts';
 import type { HealthComparison, Loss } from './compare.ts';
@@ -10,8 +10,12 @@ const LABELS: Readonly<Partial<Record<CheckId, string>>> = {
   reboot: 'Safe to reboot',
 };
 
+/** One workload that cannot be tested must not hide a new fault of the others. */
 export const listPassed = (checks: readonly Check[]): CheckId[] =>
-  checks.flatMap(({ answer, id }) => (answer === 'yes' ? id : []));
+  checks.flatMap(({ id, results }) => {
+    const used = results.filter(({ answer }) => answer !== 'off');
+    return used.length > 0 && used.every((result) => result.answer === 'yes' || staysUnknown(result)) ? id : [];
+  });
 
 export function compareChecks(passed: readonly CheckId[], checks: readonly Check[]): HealthComparison {
   const failed = checks.flatMap(({ id, results }) => {

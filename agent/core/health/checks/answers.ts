@@ -77,5 +77,9 @@ export const listFindings = (checks: readonly Check[], ...answers: readonly Answ
     results.flatMap(({ answer, finding }) => (answers.includes(answer) && finding) || []),
   );
 
+/** No further reading brings this answer, so nothing may wait for it. */
+export const staysUnknown = ({ isUnmonitored, needsStart }: CheckResult): boolean =>
+  isUnmonitored === true || needsStart === true;
+
 export const listUnmonitored = (checks: readonly Check[]): string[] =>
   checks.flatMap(({ results }) => results.flatMap(({ isUnmonitored, subjects }) => (isUnmonitored ? subjects : [])));

@@ -36,7 +36,7 @@ export function judgeStart(cluster: PacemakerCluster, workload: Workload, node: 
   const { command, isCustom, isHindered, said = '', state } = check;
   if (state === 'passed') return state;
   const name = cluster.nameOf(node);
-  const unknown = (reason: string): Lack => ({ isKnown: false, reason });
+  const unknown = (reason: string): Lack => ({ isKnown: false, reason, needsStart: true });
   if (state === 'late') return isCustom ? 'untested' : unknown(`The test of ${id} on ${name} has timed out.`);
   if ((isHindered && !isCustom) || namesFloatingAddress(cluster, said)) return 'untested';
   const failure = `The test of ${id} fails on ${name}${said === '' ? '.' : `: "${said}"`}`;
@@ -45,8 +45,7 @@ export function judgeStart(cluster: PacemakerCluster, workload: Workload, node: 
   const mayProvide = (other: Workload): boolean =>
     !PROVIDES_NOTHING.test(other.agent ?? '') && !isDaemon(other) && !(other.isClone && other.nodes.includes(node));
   const providers = listPrerequisites(cluster, workload).flatMap((other) => (mayProvide(other) ? other.id : []));
-  if (providers.length > 0)
-    return { ...unknown(`${failure} The cause may be that it ran without ${listed(providers)}.`), needsStart: true };
+  if (providers.length > 0) return unknown(`${failure} The cause may be that it ran without ${listed(providers)}.`);
   // The resource runs on its own node, so a test that fails there too may prove nothing.
   const [home = ''] = nodes;
   const atHome = readChecks(home)?.[cibId]?.state;
