@@ -27,11 +27,15 @@ const POLL_MS = 25;
 export class Session implements Client {
   readonly api: BackendApi;
   readonly #options: LoginOptions;
-  readonly #settings: Settings;
+  #settings: Settings;
+  /** Why saved hosts may have been missing when the targets were looked up. */
+  #damage: string | null;
   readonly #backEnd: BackEnd;
   /** The ids of the hosts of each target. A target that is itself a host has one, and is in `#hostTargets`. */
   readonly #hostIds = new Map<string, readonly string[]>();
   readonly #hostTargets = new Set<string>();
+  /** The plain names that are no saved host or cluster. */
+  readonly #guessed = new Set<string>();
   /** Why a node was not added, by its cluster and its name. */
   readonly #leftOut = new Map<string, ReadonlyMap<string, string>>();
   readonly #failures = new Map<string, string>();
@@ -44,6 +48,7 @@ export class Session implements Client {
     for (const target of targets) this.#hostIds.set(target, []);
     this.#options = options;
     this.#settings = readAppSettings(options.settings, purpose === 'change');
+    this.#damage = this.#settings.damage;
     for (const target of targets) if (!isPlainName(target)) this.#findHost(target);
     this.#backEnd = startBackEnd(this.#settings, purpose);
     this.api = this.#backEnd.api;
@@ -65,7 +70,11 @@ export class Session implements Client {
   async connect(): Promise<void> {
     this.#deadlineMs = performance.now() + this.#options.timeout * 1000;
     this.#failures.clear();
-    await this.#addTargets();
+    // The user may have restored hosts.json, or dismissed its notice, since the last call.
+    const guessed = [...this.#hostIds.keys()].filter((target) => this.#doubt(target) !== null);
+    if (guessed.length > 0) this.#settings = readAppSettings(this.#options.settings, false);
+    await this.#addTargets(guessed);
+    this.#damage = this.#settings.damage;
     await this.#waitForHosts();
     await Promise.all(this.snapshot().clusters.map(({ id }) => this.#attempt(id, () => this.#addOtherNodes(id))));
     await this.#waitForHosts();
@@ -142,9 +151,8 @@ export class Session implements Client {
 
   /** The name of a saved host or cluster that is lost would be looked up in the DNS, and may lead to another, healthy cluster. */
   #doubt(target: string): string | null {
-    const { damage } = this.#settings;
-    const isGuessed = isPlainName(target) && this.#hostTargets.has(target) && this.#findSaved(target) === undefined;
-    return damage !== null && isGuessed ? `${target} may be the name of a saved host or cluster. ${damage}` : null;
+    if (this.#damage === null || !this.#guessed.has(target)) return null;
+    return `${target} may be the name of a saved host or cluster. ${this.#damage}`;
   }
 
   #hostsOf(target: string, { hosts }: Snapshot): HostView[] {
@@ -165,9 +173,12 @@ export class Session implements Client {
     return found.value;
   }
 
-  async #addTargets(): Promise<void> {
+  /** Looks up the targets that have no cluster yet, and those of `again`. */
+  async #addTargets(again: readonly string[]): Promise<void> {
     const { hosts: saved } = this.#settings.saved;
-    const missing = this.listSubjects().flatMap(({ cluster, targets }) => (cluster === null ? targets : []));
+    const missing = this.listSubjects().flatMap(({ cluster, targets }) =>
+      targets.filter((target) => cluster === null || again.includes(target)),
+    );
     const aliases = saved.length === 0 ? [] : (await this.api.configuredHosts()).map(({ address }) => address);
     const names = missing.filter((name) => isPlainName(name) && !this.#findSaved(name) && !aliases.includes(name));
     const logins = saved.map(({ host, id }) => ({ id, host: withLogin(host, this.#options) }));
@@ -181,6 +192,7 @@ export class Session implements Client {
       const ids: string[] = [];
       for (const host of ofName.length > 0 ? ofName : [this.#findHost(target)]) ids.push(await this.#addHost(host));
       this.#hostIds.set(target, ids);
+      this.#guessed[isPlainName(target) && ofName.length === 0 && !this.#findSaved(target) ? 'add' : 'delete'](target);
     }
   }
 
