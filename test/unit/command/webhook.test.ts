@@ -16,7 +16,7 @@ interface Posted {
   readonly headers: IncomingHttpHeaders;
   readonly body: Readonly<Record<string, unknown>>;
 }
-type Answer = number | readonly [number, Record<string, string>];
+type Answer = number | readonly [number, Record<string, string>] | 'hang';
 
 function createNotification(summary: string): Notification {
   const report = buildReport({ targets: ['pve1'], cluster: null, gaps: [summary], isComplete: false });
@@ -42,6 +42,7 @@ async function listen(
       const posted = { url: request.url ?? '', headers: request.headers, body: body as Posted['body'] };
       posts.push(posted);
       const given = answer(posted);
+      if (given === 'hang') return;
       (typeof given === 'number' ? response.writeHead(given) : response.writeHead(...given)).end();
     });
   });
@@ -138,6 +139,28 @@ test('Retry-After is read as seconds or as a date', async (t) => {
     const { origin } = await listen(t, () => [429, { 'Retry-After': value }]);
     assert.match(await deliver(t, openWebhook(origin), SHORT), expected);
   }
+});
+
+test('a receiver that hangs is given up on, and holds up neither another one nor the next notification', async (t) => {
+  const limit = new AbortController();
+  const timeout = t.mock.method(AbortSignal, 'timeout');
+  timeout.mock.mockImplementationOnce(() => limit.signal);
+  const { promise: hasArrived, resolve } = Promise.withResolvers<void>();
+  const { origin, posts } = await listen(t, () => (posts.length === 1 ? (resolve(), 'hang') : 200));
+  const hanging = openWebhook(`${origin}/hanging`);
+  const attempt = deliver(t, hanging, SHORT);
+  await hasArrived;
+  const other = openWebhook(`${origin}/other`);
+  other.add(SHORT);
+  await Promise.all([other.deliverDue(), hanging.deliverDue()]);
+  limit.abort();
+  assert.match(await attempt, /has not answered within 30 s\. The next attempt/);
+  assert.equal(await deliver(t, hanging, { ...SHORT, id: 'next' }), '');
+  await hanging.deliverDue();
+  assert.deepEqual(
+    posts.map(({ body, url }) => `${url} ${String(body['id'])}`),
+    [`/hanging ${SHORT.id}`, `/other ${SHORT.id}`, `/hanging ${SHORT.id}`, '/hanging next'],
+  );
 });
 
 test('a command starts whatever the length of the text, and its failure says why', async (t) => {
