@@ -53,6 +53,14 @@ export function listIsolationHazards(facts: Facts, conf: string, victim: string)
   return listPacemakerHazards(facts, victim);
 }
 
+export const DLM_SETTINGS_SHELL = '! pidof dlm_controld > /dev/null || dlm_tool dump_config';
+
+/** dlm_controld asks for a fencing by itself, whatever no-quorum-policy says (dlm.conf(5)). */
+export const listDlmHazards = (victim: string, settings: string): string[] =>
+  /^enable_quorum_fencing=0/m.test(settings) && !/^enable_fencing=0/m.test(settings)
+    ? [`DLM on ${victim} has enable_quorum_fencing=0, so it could fence the other nodes. ${CUT_POWER}`]
+    : [];
+
 /** The values of syslog_priority that hide a new membership. A lost link or token is logged one level below. */
 const ABOVE_NOTICE = ['warning', 'err', 'crit', 'alert', 'emerg'];
 

@@ -1,6 +1,7 @@
 /** Collects the facts for the plan of a drill. Changes nothing, except for a test message in the log of each node. */
 import { counted } from '../../../agent/core/counted.ts';
 import { victimOf, type DrillPlan, type DrillRequest } from '../../../agent/core/drill/drill.ts';
+import { DLM_SETTINGS_SHELL, listDlmHazards } from '../../../agent/core/drill/hazards.ts';
 import { planDrill, toLoss } from '../../../agent/core/drill/plan.ts';
 import { checkBlockScript } from '../../../agent/core/drill/scripts.ts';
 import type { Facts } from '../../../agent/core/health/cluster/facts.ts';
@@ -60,13 +61,8 @@ async function findUnmanagedMachines(facts: Facts, { name, shell }: AskedNode): 
     : [];
 }
 
-/** dlm_controld asks for a fencing by itself, whatever no-quorum-policy says (dlm.conf(5)). */
-async function checkDlm({ name, shell }: AskedNode): Promise<string[]> {
-  const settings = await shell('! pidof dlm_controld > /dev/null || dlm_tool dump_config');
-  return /^enable_quorum_fencing=0/m.test(settings) && !/^enable_fencing=0/m.test(settings)
-    ? [`DLM on ${name} has enable_quorum_fencing=0, so it could fence the other nodes. Cut the power instead.`]
-    : [];
-}
+const checkDlm = async ({ name, shell }: AskedNode): Promise<string[]> =>
+  listDlmHazards(name, await shell(DLM_SETTINGS_SHELL));
 
 async function warnOfReplicas(victim: AskedNode): Promise<string[]> {
   const { replications } = await tasksOn(victim);
@@ -113,10 +109,8 @@ export async function prepareDrill(
     victim && manager === 'pacemaker'
       ? orReason(`The virtual machines of ${victim.name} are unknown`, findUnmanagedMachines(facts, victim))
       : [],
-    victim &&
-    request.fault.kind === 'isolate' &&
-    !cluster.simulated &&
-    findPacemaker(facts)?.cib?.options.fencing?.hasDlm
+    // systemd may run DLM too, so the CIB does not tell.
+    victim && request.fault.kind === 'isolate' && !cluster.simulated
       ? orReason(`The DLM settings of ${victim.name} are unknown`, checkDlm(victim))
       : [],
     checkWatch(cluster, request),

@@ -1,9 +1,11 @@
 /** The plan, the measurement and the result of a drill. The log lines are invented, in the words of Corosync 3.1 and Pacemaker 3.0. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import { drillSchema, NOT_MEASURED, type Drill, type Fault } from '../../../agent/core/drill/drill.ts';
 import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
+import { DLM_SETTINGS_SHELL, listDlmHazards } from '../../../agent/core/drill/hazards.ts';
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { planDrill, toLoss, type DrillScene } from '../../../agent/core/drill/plan.ts';
 import { formatDrillReport } from '../../../agent/core/drill/report.ts';
@@ -147,6 +149,18 @@ test('a node that could fence the others without quorum is not isolated, but its
   };
   assert.match(refusalsWith(ISOLATE, withRemote('db1')), /db1 could fence far/);
   assert.doesNotMatch(refusalsWith(ISOLATE, withRemote('db2')), /could fence/);
+});
+
+test('a node whose DLM fences without quorum is not isolated', () => {
+  const ask = (isRunning: boolean, ...settings: string[]): string => {
+    const programs = `pidof() { ${isRunning}; }; dlm_tool() { printf '%s\\n' ${settings.join(' ')}; }`;
+    const printed = execFileSync('sh', ['-c', `${programs}\n${DLM_SETTINGS_SHELL}`], { encoding: 'utf8' });
+    return listDlmHazards('db1', printed).join();
+  };
+  assert.match(ask(true, 'enable_fencing=1', 'enable_quorum_fencing=0'), /^DLM on db1 .* could fence the other nodes/);
+  assert.equal(ask(true, 'enable_fencing=1', 'enable_quorum_fencing=1', 'enable_quorum_lockspace=0'), '');
+  assert.equal(ask(true, 'enable_fencing=0', 'enable_quorum_fencing=0'), '');
+  assert.equal(ask(false, 'enable_quorum_fencing=0'), '');
 });
 
 test('a node that keeps the quorum of Corosync is not isolated', () => {
