@@ -4,7 +4,7 @@ import { messageOf } from '../../agent/core/result.ts';
 import { quoteAll } from '../../agent/core/shell-word.ts';
 import { until } from '../../agent/os/wait.ts';
 import { withoutFullStop } from '../../agent/core/typography.ts';
-import type { ProcedurePlan, ShutdownView } from '../host/api.ts';
+import type { ConnectionState, ProcedurePlan, ShutdownView } from '../host/api.ts';
 import { followOperation } from './follow-operation.ts';
 import { whyNotRead } from './logins.ts';
 import { secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
@@ -31,6 +31,10 @@ const EXIT_CODES = {
   unknown: EXIT.unknown,
 } as const;
 
+/** A node that powers off or boots passes through these states of its connection. */
+const NEEDS_NO_ACTION: readonly ConnectionState['kind'][] = ['connecting', 'connected', 'unreachable'];
+
+type Follower = Pick<Session, 'api' | 'connect' | 'files' | 'snapshot'>;
 type Answer = ShutdownView['answers'][number];
 
 interface Outcome {
@@ -61,7 +65,7 @@ export function addShutdownCommands(program: Command): void {
     .option(
       '--confirm-off <nodes>',
       'confirm that these nodes (separated by commas) are powered off, and start without their votes',
-      (text) => text.split(','),
+      (text, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map((node) => node.trim())],
     )
     .option('--json', 'print JSON');
   withLoginOptions(start, '0 everything runs again, 1 started with failures, 2 refused, 3 unknown.').action(
@@ -122,7 +126,7 @@ async function shutDown(session: Session, { json, killAfter, yes }: Options): Pr
   return follow(session, view.id, ({ phase }) => phase === 'off');
 }
 
-async function startCluster(session: Session, name: string, options: Options): Promise<Outcome> {
+export async function startCluster(session: Follower, name: string, options: Options): Promise<Outcome> {
   const [view, other] = (await session.api.shutdowns()).filter(({ cluster }) => cluster === name);
   if (view === undefined) return refused(`These settings have no shutdown of ${name}. Power its nodes on by hand.`);
   if (other !== undefined) return refused(`Several clusters are named ${name}. Use the app.`);
@@ -156,7 +160,7 @@ const formatWayOn = (cluster: string, { confirmation, nodes }: Answer): string[]
 
 /** Reports the progress until the shutdown has ended, or `isEnough` says so. */
 async function follow(
-  session: Session,
+  session: Follower,
   id: string,
   isEnough: (view: ShutdownView) => boolean | Promise<boolean>,
 ): Promise<Outcome> {
@@ -178,9 +182,8 @@ async function follow(
       message,
       ...answers.flatMap((answer) => formatWayOn(cluster, answer)),
       ...nodes.flatMap(({ activity, name }) => (activity ? `${name}: ${activity}` : [])),
-      // A node that is powering off is expected not to answer.
-      ...hosts.flatMap((host) =>
-        phase === 'stopping' || host.connection.kind === 'unreachable' ? [] : (whyNotRead(host) ?? []),
+      ...(phase === 'stopping' ? [] : hosts).flatMap((host) =>
+        NEEDS_NO_ACTION.includes(host.connection.kind) ? [] : (whyNotRead(host) ?? []),
       ),
     ];
     for (const line of lines) if (!told.includes(line)) progress(line);

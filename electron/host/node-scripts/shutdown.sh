@@ -103,6 +103,8 @@ power_off() {
   # The app asks every two seconds. Without this state it could not tell the power-off from a lost connection.
   sleep 3
   if [ "$has_pacemaker" = yes ]; then
+    # systemctl would warn about the drop-in for the next boot.
+    limited 30 systemctl daemon-reload
     run 'Stop Pacemaker' limited 300 systemctl stop pacemaker
     wait_while 300 runs_pacemaker_anywhere
   fi

@@ -14,7 +14,7 @@ const voter = z.object({ name: z.string(), nodeId: z.number(), votes: z.number()
 /** A command has other IDs for its hosts than the app, so the address is stored too. */
 const node = z.object({ name: z.string(), nodeId: z.number(), hostId: z.string(), host: savedAddress });
 
-/** A cluster that is off, or has no quorum, cannot tell these. */
+/** The start needs these quorum rules, which a cluster that is off or has no quorum cannot report. */
 const needs = z.object({
   kind: z.enum(['agent', 'pacemaker', 'proxmox']),
   rules: z.object({

@@ -63,7 +63,7 @@ export function findEnd({ nodes, sinceMs }: ShutdownRecord, reports: JobReports,
       return { failures: [`${name} has not reported. If it is off, it starts its remaining guests when it rejoins.`] };
     const describe = (some: readonly string[]): string[] =>
       listFailures(some).map((failure) => `${name}: ${fullSentence(failure)}`);
-    // What has failed before the power-off keeps nothing from running now.
+    // A failure before the power-off does not affect the start, so it is only a note.
     const boot = phase === 'started' ? Math.max(0, lines.indexOf('Booted')) : 0;
     const notes = lines.flatMap((line) => /^Note: (.*)/.exec(line)?.[1] ?? []);
     return { failures: describe(lines.slice(boot)), notes: [...notes, ...describe(lines.slice(0, boot))] };

@@ -155,8 +155,10 @@ export class Shutdowns {
     const files = answer === 'force' ? guests.map((vmid) => `answer.force.${vmid}`) : [`answer.${word}`];
     const script = `cd ${quote(record.directory)} && touch ${quoteAll(files)}`;
     const responding = this.#hostsOf({ nodes: record.nodes.filter(({ name }) => reports.has(name)) });
+    // The confirmation holds for the nodes that are missing now, and a poll may change them.
+    const part = findLargestPart(this.#sightingsOf(record));
     await Promise.all(responding.map((host) => connectTo(host).shell(script, ASK_MS)));
-    if (answer === 'force-quorum') await this.#forceQuorum(record);
+    if (answer === 'force-quorum') await this.#forceQuorum(record, part);
     if (answer === 'skip-nodes') this.#save(record, { ...record, isGivenUp: true });
   }
 
@@ -174,9 +176,8 @@ export class Shutdowns {
   }
 
   /** Only one node gets the command: its partition follows. */
-  async #forceQuorum(record: ShutdownRecord): Promise<void> {
+  async #forceQuorum(record: ShutdownRecord, part: ReturnType<typeof findLargestPart>): Promise<void> {
     const { directory, needs, nodes } = record;
-    const part = findLargestPart(this.#sightingsOf(record));
     const [host] = this.#hostsOf({ nodes: nodes.filter(({ name }) => name === part?.node) });
     if (needs === undefined || part === undefined || host === undefined) return;
     const command = formatForceQuorum(needs.kind, startWithout(needs.rules, part.missing));
