@@ -70,3 +70,11 @@ test('a stale lock impairs the Workloads check, and one that is held or meant is
   assert.match(find('vm:100 rollback stale')[0]?.remedy?.text ?? '', /Check them before/);
   assert.deepEqual(find('vm:100 backup held\nvm:101 suspended stale\nct:102 mounted stale'), []);
 });
+
+test('the lock on the target of a migration is held while its task runs on the source', () => {
+  const count = (onSource: string): number =>
+    see((name) =>
+      name === 'db2' ? { 'tree-guest-locks': 'vm:105 migrate stale' } : { guests: onSource },
+    ).findings.filter(({ fault }) => fault === 'stale-lock').length;
+  assert.deepEqual([count('leaving vm:105'), count('leaving vm:106')], [0, 1]);
+});
