@@ -83,7 +83,7 @@ const locateGuests = (assessment: Assessment): Map<string, number> =>
     ),
   );
 
-/** No wait gives news of an unmonitored workload, so its last state counts. */
+/** Pacemaker never updates the state of an unmonitored workload, so its last state counts. */
 const listRunning = (assessment: Assessment): string[] => [
   ...resultsOf(assessment).flatMap(({ answer, isUnmonitored, subjects }) =>
     answer === 'yes' || isUnmonitored ? subjects : [],

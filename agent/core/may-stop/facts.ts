@@ -68,7 +68,7 @@ export interface StopDetails {
   readonly limits?: Readonly<Record<string, GuestLimits>>;
   /** The shutdown policy of Proxmox VE is "migrate". `untested`: the nodes that could not be tested on the migration network. */
   readonly migratesAtShutdown?: { readonly untested: readonly string[] };
-  /** What the HA of Proxmox VE does at a reboot with the guests that it recovers after a power-off. */
+  /** The HA of Proxmox VE may freeze the guests at a reboot, although it recovers them after a power-off. */
   readonly atReboot?: 'freezes' | 'recovers';
   /** Missing when nobody has asked for it. */
   readonly work?: NodeWork | undefined;

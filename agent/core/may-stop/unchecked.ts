@@ -1,4 +1,4 @@
-/** Says in one line what the answer takes on trust. Pure. */
+/** Lists in one line the assumptions of the answer that could not be checked. Pure. */
 import { listNames } from '../health/presenter/names.ts';
 import type { StopFacts } from './facts.ts';
 import { fact, type StopFinding } from './reasons.ts';

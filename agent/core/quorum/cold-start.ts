@@ -1,5 +1,5 @@
 /**
- * Decides whether some nodes gain quorum after all nodes were off. Nothing that the running cluster has earned is left then: expected
+ * Decides whether some nodes gain quorum after all nodes were off. A boot discards the runtime state: expected
  * votes that last_man_standing or the administrator has lowered are back, and auto_tie_breaker has no earlier membership to split.
  */
 import { BUNDLED } from './engine-kind.ts';
@@ -11,17 +11,17 @@ export interface StartRules {
   /** The whole nodelist. */
   readonly voters: readonly Voter[];
   readonly deciding: Deciding;
-  /** As the running engine reports them, so with the settings that imply or disable each other. */
+  /** The flags of the running engine, which has already resolved the options that imply or disable each other. */
   readonly flags: readonly string[];
   readonly expectedVotes: number;
   readonly qdevice: { readonly votes: number; readonly isLms: boolean } | null;
 }
 
 export interface ColdStart {
-  /** Those of the nodes, without the QDevice. */
+  /** The votes of the nodes, without the QDevice. */
   readonly votes: number;
   readonly needed: number;
-  /** What these nodes lack, even with a QDevice. `wait-for-all`: their votes would suffice. */
+  /** The reason why these nodes have no quorum, even with a QDevice. With `wait-for-all`, their votes would suffice. */
   readonly lacks: 'votes' | 'wait-for-all' | null;
   /** They have no quorum without the QDevice. */
   readonly needsQDevice: boolean;

@@ -95,6 +95,22 @@ describe('on Pacemaker, which reports a fencing of db2 an hour ago', () => {
     assert.match(tell(cluster), /isolated by fabric fencing at .* db2 has not rebooted since\./);
   });
 
+  test('an agent that the nodes report as a fabric agent counts as one', () => {
+    const own = withAgent('fence_site_switch');
+    assert.equal(see(booted(9000), own).findings[0]?.fault, 'fencing-ineffective');
+    const support = { 'resource-support': said('fabric fence_site_switch\nunits\n') };
+    assert.equal(see(booted(9000), { ...own, ...support }).health.label, 'db2 was isolated');
+  });
+
+  test('a much later boot is proof only if the journal has the boot before it', () => {
+    assert.equal(see(booted(600)).health.label, 'db2 was reported as fenced');
+    assert.equal(see(booted(600, [9000, 3610])).health.label, 'db2 was fenced');
+  });
+
+  test('a boot that began with a wrong clock does not turn a real fencing into an error', () => {
+    assert.equal(see(booted(600, [9000, 3610], [3590 + 18_000, 650])).health.label, 'db2 was fenced');
+  });
+
   test('a boot before the report is proof only with sbd, whose wait outlasts the reset', () => {
     assert.equal(see(booted(3640), withAgent('fence_sbd')).health.label, 'db2 was fenced');
     assert.equal(see(booted(3640)).health.label, 'db2 was reported as fenced');

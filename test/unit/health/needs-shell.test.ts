@@ -8,6 +8,7 @@ import { after, test } from 'node:test';
 import { PRINT_SUMMARY, readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
 import { quote } from '../../../agent/core/shell-word.ts';
 import { HA_TIES_SHELL, readGuestMeans, readHaTies } from '../../../agent/core/read-host/observation/proxmox-needs.ts';
+import { BOOTS_SHELL, readBoots } from '../../../agent/core/read-host/observation/boots.ts';
 import {
   readResourceSupport,
   RESOURCE_SUPPORT_SHELL,
@@ -25,10 +26,14 @@ const imitate = (program: string, printed: string): void =>
   write(`bin/${program}`, `#!/bin/sh\ncat <<'END'\n${printed}\nEND\n`);
 
 const run = (script: string): string =>
-  execFileSync('sh', ['-c', script.replaceAll(/\/var\/lib\/|\/etc\/pve/g, `${root}$&`)], {
-    encoding: 'utf8',
-    env: { PATH: `${root}/bin:${process.env['PATH']}` },
-  });
+  execFileSync(
+    'sh',
+    ['-c', script.replaceAll(/\/var\/lib\/|\/etc\/pve|\/usr\/sbin\/|\/run\/systemd\/system/g, `${root}$&`)],
+    {
+      encoding: 'utf8',
+      env: { PATH: `${root}/bin:${process.env['PATH']}` },
+    },
+  );
 
 const primitive = (id: string, type: string, values: Readonly<Record<string, string>>): string =>
   [
@@ -169,4 +174,28 @@ test('the equal scores of Pacemaker 3.0.0, which prints bullets, and of 2.1.5', 
       readTransition(run(`printed=${quote(text)}; ${PRINT_SUMMARY}`)).ties,
       ['a', 'db'].map((resource) => ({ resource, nodes: ['hp2', 'hp3'] })),
     );
+});
+
+test('a fence agent is a fabric agent by its own declaration', () => {
+  const agents = {
+    fence_array: 'device_opt = ["ipaddr", "fabric_fencing"]',
+    fence_site: '<action name="on" on_target="1" automatic="1"/>',
+    fence_pdu: '<action name="on" automatic="0"/>',
+  };
+  for (const [name, text] of Object.entries(agents)) write(`usr/sbin/${name}`, text);
+  const devices = [...Object.keys(agents), 'fence_missing'].map(
+    (type) => `<primitive id="${type}" class="stonith" type="${type}"/>\n`,
+  );
+  write('var/lib/pacemaker/cib/cib.xml', devices.join(''));
+  assert.deepEqual(readResourceSupport(run(RESOURCE_SUPPORT_SHELL)).fabricAgents, ['fence_array', 'fence_site']);
+});
+
+test('the journal is asked for the boots only within a week of the last one', () => {
+  write('run/systemd/system/unit', '');
+  imitate('journalctl', '-1 5f0c Mon 2026-01-05 09:00:00 UTC Tue 2026-01-06 10:00:00 UTC');
+  const counts = [6, 8].map((days) => {
+    imitate('ps', ` ${days * 86_400}`);
+    return readBoots(run(BOOTS_SHELL)).past.length;
+  });
+  assert.deepEqual(counts, [1, 0]);
 });

@@ -19,7 +19,7 @@ const MEASURED: Readonly<Record<CheckId, readonly FactName[]>> = {
   reboot: ['clock', 'hostNames'],
 };
 
-/** Other hosts are asked for these only once, and no check uses their answers. */
+/** Only the checks of Proxmox VE use these facts, so their age does not count on other hosts. */
 const OF_PROXMOX: readonly FactName[] = ['guestMeans', 'nodeStatus'];
 
 /** Evidence that is younger than this counts as current. */

@@ -32,10 +32,12 @@ const SHUTDOWN_TO_FENCING_MS = 30 * 60_000;
 const COUNTDOWN_MS = 2 * 60_000;
 /** A fence agent reports its success at most about this long after it has switched the node on again. */
 const POWER_ON_MS = 15_000;
+/** A server may need this long to boot. */
+const BOOT_MS = 15 * 60_000;
 /** Allows for clocks that differ. */
 export const SKEW_MS = 30_000;
 
-/** These agents of fence-agents block a node at its storage or at a switch. */
+/** These agents block a node at its storage or at a switch. The nodes report any others, but a capture may lack that answer. */
 const FABRIC_AGENTS = /^fence_(scsi|mpath|nvme|brocade|cisco_mds|ifmib|mcdata|sanbox2|vixel|aws_vpc_net)$/;
 
 /**
@@ -56,10 +58,12 @@ function compareWithBoots(victim: LiveNode | undefined, reporter: LiveNode, atMs
   // The connection to a node that has just lost its power still looks open.
   if (next === undefined) return keptRunning ? { keptRunning } : null;
   const boot = { atMs: next.beginMs, isCurrent: next.isCurrent };
-  return { keptRunning, boot, hasBootedEarly: next.beginMs < earliestMs - POWER_ON_MS };
+  // Without the boots in between, the node may have kept running until an ordinary reboot.
+  const hasGap = next === boots[0] && next.beginMs > Math.max(...times) + BOOT_MS;
+  return { keptRunning, boot, hasGap, hasBootedEarly: next.beginMs < earliestMs - POWER_ON_MS };
 }
 
-/** Null while the CIB is unknown. A node that sbd resets may boot long before the fencer reports the success. */
+/** Describes the fence devices of a node, or returns null while the CIB is unknown. A node that sbd resets may boot long before the fencer reports the success. */
 function describeDevices(live: readonly LiveNode[], node: string) {
   const cib = live.map(({ observation }) => valueOf(observation.cib)).find((own) => own?.options?.fencing);
   const fencing = cib?.options?.fencing;
@@ -70,10 +74,11 @@ function describeDevices(live: readonly LiveNode[], node: string) {
   });
   const timeoutsS = devices.map(({ options }) => intervalSecondsOf(options['pcmk_reboot_timeout']) ?? 0);
   const usesSbd = readWatchdogWait(fencing) !== 0 || devices.some(({ agent }) => agent.endsWith('sbd'));
+  const fabric = live.flatMap(({ observation }) => valueOf(observation.resourceSupport)?.fabricAgents ?? []);
   return {
     durationMs: Math.max(readFencingTimeout(fencing), ...timeoutsS) * 1000 + (usesSbd ? RESET_TO_FENCING_MS : 0),
     usesSbd,
-    hasFabric: devices.some(({ agent }) => FABRIC_AGENTS.test(agent)),
+    hasFabric: devices.some(({ agent }) => FABRIC_AGENTS.test(agent) || fabric.includes(agent)),
   };
 }
 
@@ -96,7 +101,7 @@ function listPacemakerFencings(reporter: LiveNode, live: readonly LiveNode[], fa
       const victim = live.find((candidate) => candidate.name === node || candidate.nodeId === nodeId);
       const compared = compareWithBoots(victim, reporter, atMs, devices?.durationMs ?? RESET_TO_FENCING_MS);
       // A slow device may have caused that boot, or the node had just booted for another reason.
-      const isOpen = compared?.hasBootedEarly === true && devices?.usesSbd !== true;
+      const isOpen = compared?.hasGap === true || (compared?.hasBootedEarly === true && devices?.usesSbd !== true);
       const { boot, keptRunning } = (isOpen ? null : compared) ?? {};
       const ifRunning = devices === null ? 'unverified' : devices.hasFabric ? 'isolated' : 'ineffective';
       return {

@@ -28,7 +28,7 @@ function withoutCopies(records: readonly Fencing[]): Fencing[] {
   return records.filter((record) => record.method !== 'pacemaker' || longest.includes(record));
 }
 
-/** All `records` have the same outcome. */
+/** Makes one finding of fencings that have the same outcome. */
 function reportFencings(records: readonly Fencing[], facts: Facts): Occurrence | [] {
   const fencings = withoutCopies(records);
   const [newest] = records;
@@ -122,7 +122,7 @@ export const FENCING_INEFFECTIVE: Fault = {
           evidence: [last.evidence],
           events: listEvents(own),
           remedy: {
-            text: `Check that the fence device controls the power of ${node}, and not of another machine. Check the data of the resources that ran there. Then test the device with "stonith_admin --reboot ${quote(node)}" on another node, which must reboot ${node}.`,
+            text: `Check that the fence device controls the power of ${node}, and not of another machine. Check the data of the resources that ran there. Then test the device with "stonith_admin --reboot ${quote(node)}" on another node, which must reboot ${node}. If the device is meant to cut only the access of ${node}, acknowledge this finding.`,
           },
         })),
     );

@@ -1,4 +1,4 @@
-/** Tells the story of a fencing: when it happened, who carried it out, and what has become of the node. Pure. */
+/** Describes a fencing: when it happened, who carried it out, and what has become of the node. Pure. */
 import { isAbsence } from '../causes.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listFencings, type Fencing } from '../cluster/fencings.ts';
@@ -29,7 +29,7 @@ export function describeEvent({ atMs, method, node, outcome }: Fencing): string 
 export const findCauseOfBoot = (facts: Facts, name: string): Fencing | undefined =>
   listFencings(facts).find(({ boot, node, outcome }) => node === name && outcome === 'down' && boot?.isCurrent);
 
-/** The details of each node have room for no more. */
+/** More fencings would make the detail of a finding too long. */
 const MAX_STORIES = 3;
 
 /** A node that is still out raises no warning about its fencing, so the finding that says why it is out tells of it. */

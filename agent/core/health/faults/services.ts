@@ -56,7 +56,7 @@ function explainManualStart(facts: Facts, { name, observation }: HostFacts, unit
   if (fencing === undefined)
     return {
       because: '',
-      detail: `${unit}.service is disabled at boot, and nobody has started it since.`,
+      detail: `${unit}.service is disabled at boot.`,
       evidence: [],
     };
   return {

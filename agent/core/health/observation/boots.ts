@@ -17,7 +17,10 @@ export function listBoots(observation: Observation) {
   const beginMs = bootTimeOf(observation);
   if (beginMs === null) return [];
   const endMs = valueOf(observation.clock)?.nowMs ?? observation.atMs;
-  const past = (valueOf(observation.boots)?.past ?? []).map((boot) => ({ ...boot, isCurrent: false }));
+  // A boot that seems to begin before the previous one has ended had a wrong clock at first.
+  const past = (valueOf(observation.boots)?.past ?? [])
+    .filter((boot, index, all) => boot.beginMs >= (all[index - 1]?.endMs ?? 0))
+    .map((boot) => ({ ...boot, isCurrent: false }));
   return [...past, { beginMs, endMs, isCurrent: true }];
 }
 

@@ -35,6 +35,8 @@ export interface ResourceSupport {
   readonly agents: Readonly<Record<string, InstalledAgent>>;
   /** By the id of a file system, a VM, a container or a bundle. One whose parameters could not be read has no entry. */
   readonly named?: Readonly<Record<string, NamedNeed>>;
+  /** The configured fence agents that cut the access of a node, and not its power. */
+  readonly fabricAgents?: readonly string[];
   /** Read only where the cluster has a floating address or a VM. */
   readonly network?: { readonly interfaces: readonly string[]; readonly subnets: readonly ConnectedSubnet[] };
 }

@@ -51,7 +51,7 @@ export interface OutcomeValues {
   readonly guestOwners: Readonly<Record<string, string>>;
   /** By the ID of a guest in the error state of HA. It is collected only once there is such a guest. */
   readonly failedTasks: Readonly<Record<string, FailedTask>>;
-  /** Of the guests of this node. */
+  /** The locks of this node's guests. */
   readonly guestLocks: readonly GuestLock[];
   readonly resetLog: ResetLog;
   readonly boots: Boots;

@@ -2,14 +2,19 @@
 import { hasSystemd } from '../../health/observation/host-state.ts';
 import { valueOf } from '../../health/observation/observation.ts';
 import type { Boots } from '../../health/observation/outcomes.ts';
+import { RECENT_MS } from '../../health/past-events.ts';
 import type { ScheduledQuestion } from './pacemaker-questions.ts';
 
-/** A container may show the uptime of its host, so the age of the first process counts too. */
+/**
+ * A container may show the uptime of its host, so the age of the first process counts too. The list of boots is slow with a large
+ * journal. It is left out on a node that has run for longer than a fencing is reported.
+ */
 export const BOOTS_SHELL = `age=$(ps -o etimes= -p 1) && echo "init $(($(date +%s) - age))"
+[ $((age)) -lt ${RECENT_MS / 1000} ] || exit 0
 [ ! -d /run/systemd/system ] || TZ=UTC timeout -k 1 8 journalctl -q --list-boots 2>/dev/null | tail -n 50
 exit 0`;
 
-/** The list is costly with a large journal, and changes only with a boot. */
+/** The answer changes only with a boot. */
 export const areBootsDue: ScheduledQuestion['isDue'] = ({ answers, last, nowMs }) => {
   const { atMs = -Infinity, kind } = answers.get('boots') ?? {};
   if (last === null) return true;

@@ -102,7 +102,10 @@ const TEST_UNITS = String.raw`test_units() {
 }
 test_units ,Requires,BindsTo "$@"`;
 
-/** It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker. */
+/**
+ * It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker.
+ * A fabric fence agent declares fabric_fencing to the library of fence-agents, or asks for unfencing in its metadata.
+ */
 export const RESOURCE_SUPPORT_SHELL = `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}
 script() {
   state=missing
@@ -116,6 +119,7 @@ for agent in $agents; do
     *:IPaddr | *:IPaddr2 | *:VirtualDomain) needs_network=yes ;;
   esac
   case $agent in
+    stonith:*) ! grep -qs -e fabric_fencing -e 'automatic=.1' "/usr/sbin/$type" || echo "fabric $type"; continue ;;
     ocf:*) provider=\${agent#ocf:}; script "/usr/lib/ocf/resource.d/\${provider%%:*}/$type" ''; continue ;;
     lsb:/*) script "$type" ''; continue ;;
     lsb:* | service:*)
@@ -213,6 +217,7 @@ export function readResourceSupport(text: string): ResourceSupport {
     else if (!hasScript) agents.delete(agent);
   }
   const interfaces = rowsOf('interface').flat();
+  const fabricAgents = rowsOf('fabric').flat();
   const mounts = [...head.matchAll(/^mount (.+?)\/*$/gm)].map(([, folder]) => `${folder}/`);
   const sources = Map.groupBy(head.matchAll(/^source (\S+) (file|bridge) (present|missing) (.+)$/gm), ([, id]) => id);
   const named = [
@@ -228,6 +233,7 @@ export function readResourceSupport(text: string): ResourceSupport {
   });
   return {
     agents: Object.fromEntries(agents),
+    ...(fabricAgents.length > 0 && { fabricAgents }),
     ...(named.length > 0 && { named: Object.fromEntries(named) }),
     ...(interfaces.length > 0 && { network: { interfaces, subnets: rowsOf('route').flatMap(readSubnet) } }),
   };

@@ -78,7 +78,7 @@ for folder in /var/log /var/lib/nginx /var/cache/nginx /run; do
 done
 mount -n --bind dev /dev && cd / || exit`;
 
-/** What su and the configuration tests need. Without the others, nothing can mount, load a module or change the network. */
+/** su and the configuration tests need these capabilities. Without the others, nothing can mount, load a module or change the network. */
 const CAPABILITIES =
   '-all,+chown,+dac_override,+dac_read_search,+fowner,+setuid,+setgid,+net_bind_service,+sys_resource,+audit_write';
 
