@@ -13,12 +13,11 @@ ${onProxmox ? 'IN ACCEPT -p tcp -dport 8006 # Proxmox VE web interface\n' : ''}`
 
 const endOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 
-/** `line` counts from 1. */
+/** Splits the lines as the parser numbers them, also in a file that has both line endings. */
 function changeLines(text: string, change: (lines: string[]) => void): string {
-  const end = endOf(text);
-  const lines = text.split(end);
+  const lines = text.split(/\r?\n/);
   change(lines);
-  return lines.join(end);
+  return lines.join(endOf(text));
 }
 
 /** The new rule comes first, because the first one that matches decides. */
@@ -55,7 +54,8 @@ export function setOption(text: string, name: string, value: string): string {
       const { column, endColumn, line } = present.value;
       const whole = lines[line - 1] ?? '';
       const space = whole[column - 2] === ':' ? ' ' : '';
-      lines[line - 1] = whole.slice(0, column - 1) + space + value + whole.slice(endColumn - 1);
+      const rest = whole.slice(endColumn - 1).replace(/^#/, ' #');
+      lines[line - 1] = whole.slice(0, column - 1) + space + value + rest;
     });
   const section = sections.find(({ kind }) => kind === 'options');
   const option = `${name}: ${value}`;
@@ -95,5 +95,8 @@ export function findFieldError({ peer, ports, service }: NewRule): string | null
   const isWord = (typed: string): boolean => !/[\s#]/.test(closeUp(typed));
   if (isPort(service) && (ports.trim() === '' || !isWord(ports)))
     return 'Enter one or more ports, separated by commas, such as 443 or 80, 443. A range is written as 5000:5010.';
+  // iptables reads 022 as port 18, and 1,000 is two ports.
+  if (isPort(service) && /(?<![\w-])0\d/.test(ports))
+    return 'Enter each port without leading zeros or a thousands separator.';
   return isWord(peer) ? null : 'Enter one address or name, or several addresses separated by commas.';
 }

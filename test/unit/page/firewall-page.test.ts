@@ -72,11 +72,16 @@ describe('the file', () => {
     for (const peer of ['10.0.0.1 10.0.0.2', '10.0.0.1 0', 'fd00::1 2', '10.0.0.1#2'])
       assert.match(findFieldError({ ...rule, peer }) ?? '', /separated by commas/, peer);
     assert.match(ruleLine({ ...rule, ports: '22 80' }), /-dport 22 80$/);
+    for (const ports of ['022', '1,000', '80:090'])
+      assert.match(findFieldError({ ...rule, ports }) ?? '', /leading zeros/, ports);
+    assert.equal(findFieldError({ ...rule, ports: '0:1024, 8006' }), null);
   });
 
   test('rules are moved, switched off and on, and removed, and options are set', () => {
     assert.equal(swapLines('a\nb\nc', 1, 2), 'b\na\nc');
     assert.equal(removeLine('a\nb\nc', 2), 'a\nc');
+    assert.equal(removeLine('a\r\nb\nc\r\nd', 2), 'a\r\nc\r\nd');
+    assert.equal(setOption('[OPTIONS]\nenable: # why', 'enable', '0'), '[OPTIONS]\nenable: 0 # why');
     const off = switchRule(CLUSTER, 10);
     assert.equal(parseFirewall(off).rules.at(-1)?.isOn, false);
     assert.equal(switchRule(off, 10), CLUSTER);
