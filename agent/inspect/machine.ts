@@ -2,7 +2,6 @@
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
-import { dialectOfEngine } from '../core/conf/engines.ts';
 import { diagnose, type Diagnostic } from '../core/conf/index.ts';
 import { listedNodes, localNode } from '../core/engine/settings.ts';
 import type { DiskFacts, MachineFacts } from '../core/health/node/facts.ts';
@@ -11,6 +10,7 @@ import type { NodeLayout } from '../os/layout.ts';
 import { withinOr } from '../os/wait.ts';
 import { localAddresses, localNetwork } from '../node/network.ts';
 import { ownEnvironment } from '../node/own-environment.ts';
+import { installedReader } from '../node/packages/installed-build.ts';
 
 /** A resolver or a disk that hangs must not hold up the status. Milliseconds. */
 const ANSWER_MS = 1_500;
@@ -54,8 +54,8 @@ async function diagnoseHere(layout: NodeLayout, conf: string): Promise<Diagnosti
     if (isIP(ip) !== 0 && !network.isLocal(ip) && (await network.udpPortTaken(ip, 0)) === null) unplugged.push(ip);
   }
   const environment = { ...found, ips: [...found.ips, ...unplugged] };
-  const dialect = dialectOfEngine(preferredEngine(layout));
-  return diagnose(conf, { dialect, environment, hasTree: true }).filter(({ rejectedBy }) => rejectedBy === undefined);
+  const reader = installedReader(preferredEngine(layout));
+  return diagnose(conf, { ...reader, environment, hasTree: true }).filter(({ rejectedBy }) => rejectedBy === undefined);
 }
 
 /** A full disk may have kept the folder from being made: then the one above it counts. */

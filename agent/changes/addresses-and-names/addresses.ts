@@ -92,7 +92,7 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
   const { after, between, last } = made.value;
   const dialect = dialectOfEngine(status.engine);
   for (const text of [after, ...between.map((one) => one.text)]) {
-    const [fault] = findEngineErrors(text, { dialect });
+    const [fault] = findEngineErrors(text, { dialect, builds: known.builds });
     if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   }
   const changes = plannedChanges(present, after, dialect).map(({ sentence }) => sentence);

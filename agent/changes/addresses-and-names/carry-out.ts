@@ -14,6 +14,7 @@ import type { Rollout } from '../../core/rollout/record.ts';
 import { newRollout, runRollout, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { lacksAddress, planAddresses, type AddressRequest, type AddressPlan } from './addresses.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 import type { ChangePlan, Known } from './change-plan.ts';
 import { planNames, type NameRequest, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
@@ -27,8 +28,11 @@ export type LivePlan = AddressPlan | NamePlan;
 
 /** Reads from the cluster all that a plan needs to know. Rejects when nothing could be changed now. */
 export async function knownOf(node: Node): Promise<Known> {
+  const { present, status } = await changeableConf(node);
   return {
-    ...(await changeableConf(node)),
+    present,
+    status,
+    builds: installedReader(status.engine).builds,
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
     agent: agentVersion(),

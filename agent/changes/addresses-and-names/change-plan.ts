@@ -24,7 +24,7 @@ export interface ChangePlan
   readonly steps: readonly PlannedStep[];
 }
 
-export interface Known extends Pick<KnownConf, 'status' | 'present' | 'facts' | 'history'> {
+export interface Known extends Pick<KnownConf, 'builds' | 'status' | 'present' | 'facts' | 'history'> {
   /** Version of the agent that asks. */
   readonly agent: string;
 }

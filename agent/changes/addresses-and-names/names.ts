@@ -118,7 +118,7 @@ function planned(
   const refusal = whyOtherAgents(known) ?? (plan.method === 'reload' ? whyNoReload(known) : null);
   if (refusal !== null) return err(refusal);
   const dialect = dialectOfEngine(known.status.engine);
-  const [fault] = findEngineErrors(after, { dialect });
+  const [fault] = findEngineErrors(after, { dialect, builds: known.builds });
   if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   return ok({ ...plan, ...numbered(known, { between: [], after }) });
 }

@@ -4,6 +4,7 @@
  */
 import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import { listed } from '../../core/conf/named-node.ts';
+import { whyNotForBuilds } from '../../core/conf/upgrade.ts';
 import type { RollbackCause } from '../../core/conf/rollback-cause.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
@@ -21,6 +22,7 @@ import {
 import { changesQDevice } from '../../core/health/baseline/promises.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 
 import { warningsIn } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -173,6 +175,11 @@ async function planWithNodes(node: Node, wanted: PlanRequest) {
     const refusal = answers.get(nodeId)?.refusal ?? (nodeId === status.localNode ? ownRefusal : null);
     if (refusal !== null) throw new RefusedByNode(`${name}: ${withoutFullStop(refusal)}`);
   }
+  const builds = inRing.flatMap(
+    ({ name, nodeId }) => answers.get(nodeId)?.builds?.map((build) => ({ ...build, node: name })) ?? [],
+  );
+  const conflict = whyNotForBuilds(after, builds);
+  if (conflict !== null) throw new RefusedByNode(withoutFullStop(conflict));
   const silent = asked
     .filter(({ nodeId }) => !answers.has(nodeId))
     .map(
@@ -219,7 +226,8 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const facts = await allFacts(node.tree);
   const history = await endedApplies(node);
   const watchdog = status.engine === 'corosync' ? await armedWatchdog() : null;
-  const plan = planApply({ status, present, running, facts, history, watchdog, digest: node.digest }, wanted);
+  const builds = installedReader(status.engine).builds.map((build) => ({ ...build, node: node.hostname }));
+  const plan = planApply({ status, present, running, facts, history, watchdog, builds, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after, warnings } = plan.value;
   const changes = changesOfEdit({ before: running, after, restarts: method !== 'reload' });

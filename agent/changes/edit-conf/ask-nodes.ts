@@ -1,5 +1,6 @@
 /** Asks every online node what it would say in the check of an apply, so that the plan can say it first. */
 import * as z from 'zod/mini';
+import type { Builds } from '../../core/conf/builds.ts';
 import type { PreflightFacts } from '../../core/health/baseline/preflight.ts';
 import type { Node } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
@@ -29,6 +30,9 @@ const answer = z.object({
     roundTrips: z.optional(z.array(z.object({ link: z.number(), peer: z.number(), latencyUs: z.number() }))),
   }),
   publicKey: z.optional(z.string()),
+  builds: z.optional(
+    z.readonly(z.array(z.object({ version: z.string(), hasUdpu: z.boolean(), allowsUnencrypted: z.boolean() }))),
+  ),
   preflight: z.optional(
     z.object({
       rollbackFault: z.optional(z.nullable(z.string())),
@@ -45,7 +49,8 @@ export interface PlanAnswer {
   readonly machine: OwnMachine;
   /** For a new authkey (sealed-key.ts). */
   readonly publicKey?: string | undefined;
-  /** Missing from older agents. */
+  /** The installed Corosync, where that is the engine. Missing from older agents, like `preflight`. */
+  readonly builds?: Builds | undefined;
   readonly preflight?: PreflightFacts | undefined;
 }
 

@@ -12,6 +12,7 @@ import type { ExpectedFile } from '../../core/pmxcfs/control.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
 import { roundTripsOf } from '../../core/conf/index.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 import { PLANS } from './ask-nodes.ts';
 import { cannotWrite, checkConf, othersLeave, readPreflightFacts, whyNotHere } from './conf-check.ts';
 import { changeTreeConf } from './conf-in-tree.ts';
@@ -121,7 +122,8 @@ export class ConfPart implements PartOnTrial {
       ]);
       try {
         if (refusal === null) tryWrite(asked.before + asked.after);
-        return { refusal, machine, preflight, publicKey: this.#recipient.publicKey };
+        const { builds } = installedReader(ports.engine.kind());
+        return { refusal, machine, preflight, builds, publicKey: this.#recipient.publicKey };
       } catch (error) {
         return { refusal: cannotWrite(error), machine };
       }

@@ -1,8 +1,9 @@
-/** Says why a corosync.conf must not be written into the tree. Pure. */
-import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
+/** Says why a corosync.conf must not be written into the tree. */
+import type { EngineKind } from '../../core/conf/engines.ts';
 import { findEngineErrors } from '../../core/conf/index.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
 import { whyNotNamed } from '../../core/conf/valid-names.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 
 /**
  * Why `text` must not replace `present` in the tree, or null. Checked before the write, so that its writer hears of a mistake that the
@@ -15,8 +16,7 @@ export function whyNotInTree(
   former: () => readonly string[] = () => [],
 ): string | null {
   if (text === present) return null;
-  const dialect = dialectOfEngine(engine);
-  const [fault] = findEngineErrors(text, { dialect });
+  const [fault] = findEngineErrors(text, installedReader(engine));
   if (fault !== undefined) return `line ${fault.line}: ${fault.message}`;
   if (present === null) return null;
   const strangeName = whyNotNamed(text, [present]);

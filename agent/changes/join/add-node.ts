@@ -1,7 +1,7 @@
 /**
  * Has the members add nodes: they run a corosync.conf with the new nodes on trial, until those nodes are in the ring.
  */
-import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 import { modelOf, versionOf } from '../../core/conf/read-model.ts';
 import { idsInRing } from '../../probe/test-cluster.ts';
 import { findEngineErrors, restingHost } from '../../core/conf/index.ts';
@@ -332,8 +332,7 @@ async function regainQuorum(
 
 /** Throws when the cluster's engine would refuse the text. */
 export function refuseErrors(node: Pick<Node, 'engine'>, text: string): void {
-  const dialect = dialectOfEngine(node.engine.choice());
-  const errors = findEngineErrors(text, { dialect });
+  const errors = findEngineErrors(text, installedReader(node.engine.choice()));
   const [first] = errors;
   if (first === undefined) return;
   const lines = errors.slice(0, 5).map((found) => `line ${found.line}: ${found.message}`);

@@ -1,8 +1,11 @@
 /** Rewrites corosync.conf for the other engine. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Builds } from '../../core/conf/builds.ts';
 import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import {
   bundledTransport,
   diagnose,
+  encryptionOf,
   findEngineErrors,
   fitExpectedVotes,
   hasRingKeys,
@@ -22,10 +25,11 @@ export interface Expressed {
 }
 
 /**
- * Converts the file for the engine `to`, with the same config_version. Fails with the line that this engine cannot use.
+ * Converts the file for the engine `to`, with the same config_version. Fails with the line that this engine cannot use. `builds` is the
+ * Corosync that reads the file now.
  */
-export function expressFor(text: string, to: EngineKind): Result<Expressed, string> {
-  const made = to === 'corosync' ? forCorosync(text) : ok({ text, notes: [] });
+export function expressFor(text: string, to: EngineKind, builds: Builds = []): Result<Expressed, string> {
+  const made = to === 'corosync' ? forCorosync(text) : ok(forBundled(text, builds));
   if (!made.ok) return made;
   // Both engines must accept the file: the old one still runs while it is in the tree.
   for (const engine of [to, to === 'corosync' ? BUNDLED : 'corosync'] as const) {
@@ -40,6 +44,17 @@ export function expressFor(text: string, to: EngineKind): Result<Expressed, stri
     }
   }
   return made;
+}
+
+/** Corosync 3.2 encrypts by default, and the bundled engine does not. */
+function forBundled(text: string, builds: Builds): Expressed {
+  const { totem } = model(parse(text));
+  return isDeepStrictEqual(encryptionOf(totem, 'corosync3', builds), encryptionOf(totem))
+    ? { text, notes: [] }
+    : {
+        text: setValue(text, 'totem', 'secauth', 'on'),
+        notes: ['secauth is set to on, which is the default of Corosync 3.2 but not of the bundled engine.'],
+      };
 }
 
 function forCorosync(text: string): Result<Expressed, string> {

@@ -2,6 +2,7 @@
  * Moves a cluster to the other engine. The ring stops for a few seconds, and /etc/pve stays mounted. The move is a rollout of
  * corosync.conf that starts the other engine; no person has to confirm it.
  */
+import type { Builds } from '../../core/conf/builds.ts';
 import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { raiseConfigVersion } from '../../core/conf/index.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
@@ -18,6 +19,7 @@ import { withNodes } from '../ha/reach-nodes.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import type { PastApply } from '../../core/changes/edit-conf/plan.ts';
 import type { Node } from '../../node/node.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 import { Procedure, type Watcher } from '../../core/procedure.ts';
 import type { NodeFacts } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
@@ -49,6 +51,7 @@ interface Known {
   readonly present: string;
   readonly facts: ReadonlyMap<number, NodeFacts>;
   readonly history: readonly PastApply[];
+  readonly builds?: Builds;
   /** In base64. */
   readonly key: string | null;
   /** Version of the agent that asks. */
@@ -73,7 +76,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
       `${named(strange)} runs a different agent version than this node (${agent}), and may not support switching the cluster engine. Install the same version on every node first.`,
     );
   }
-  const expressed = expressFor(present, to);
+  const expressed = expressFor(present, to, known.builds);
   if (!expressed.ok) return expressed;
   const key = whyNotKey(expressed.value.text, to, known.key);
   if (key !== null) return err(key);
@@ -109,7 +112,8 @@ export async function planMove(node: Node, to: EngineKind): Promise<EngineMovePl
   // They answer first, because a QDevice also makes the file unfit for the other engine.
   const dependents =
     known.status.engine === to ? [] : await consentOfDependents(node, known.status, [{ kind: 'engine', to }]);
-  const plan = planFrom({ ...known, key: node.files.readAuthkey(), agent: agentVersion() }, to);
+  const { builds } = installedReader(known.status.engine);
+  const plan = planFrom({ ...known, builds, key: node.files.readAuthkey(), agent: agentVersion() }, to);
   if (!plan.ok) throw new Error(plan.error);
   return { ...plan.value, dependents };
 }

@@ -2,12 +2,12 @@
 import { realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Option } from 'commander';
-import { COROSYNC_3_2, isAtLeast, type Builds } from '../../core/conf/builds.ts';
+import { COROSYNC_3_2, type Builds } from '../../core/conf/builds.ts';
 import { dialectOfEngine } from '../../core/conf/engines.ts';
 import { isFromProxmox, recogniseDialect, type Dialect } from '../../core/conf/index.ts';
 import { PROFILE_IDS, type ProfileId } from '../../core/conf/profiles.ts';
 import type { Node } from '../../node/node.ts';
-import { readInstalledBuild } from '../../node/packages/node-packages.ts';
+import { listInstalledBuilds } from '../../node/packages/installed-build.ts';
 
 export interface DialectOption {
   /** Earlier releases call the bundled engine `ringmaster` here. */
@@ -49,7 +49,7 @@ const PROGRAMS: Readonly<Record<Dialect, string>> = {
 };
 
 /** `text`: the running file if one is given, because a reload does not change the program. Then its path counts too. */
-export function chooseTarget(
+function chooseProgram(
   given: readonly string[],
   text: string,
   options: DialectOption,
@@ -77,16 +77,14 @@ export function chooseTarget(
   return isFromProxmox(text) ? target(dialect, "based on the file's layout", true, true) : target(dialect, why, true);
 }
 
+export const chooseTarget = (given: readonly string[], text: string, options: DialectOption, node: Node): Target =>
+  withInstalledBuild(chooseProgram(given, text, options, node), given, options, node);
+
 /** A host's own file is validated for the Corosync that is installed there. */
-export async function withInstalledBuild(
-  target: Target,
-  given: readonly string[],
-  options: DialectOption,
-  { paths }: Node,
-): Promise<Target> {
+function withInstalledBuild(target: Target, given: readonly string[], options: DialectOption, { paths }: Node): Target {
   if (options.dialect !== undefined || target.dialect !== 'corosync3' || !hasOwnFile(given, paths)) return target;
-  const build = await readInstalledBuild();
-  if (build === null || !isAtLeast(build.version, '3')) return target;
+  const [build] = listInstalledBuilds();
+  if (build === undefined) return target;
   return { ...target, builds: [build], description: `${target.description} (installed: ${build.version})` };
 }
 

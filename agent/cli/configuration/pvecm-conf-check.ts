@@ -14,14 +14,7 @@ import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm
 import { consequenceLines } from '../../core/changes/edit-conf/plan-text.ts';
 import { complain } from '../terminal.ts';
 import { displayName, firstBytesOf, readConfFile, STDIN, readConfText } from './conf-file.ts';
-import {
-  chooseTarget,
-  dialectOption,
-  nameDialect,
-  profileOption,
-  withInstalledBuild,
-  type DialectOption,
-} from './conf-target.ts';
+import { chooseTarget, dialectOption, nameDialect, profileOption, type DialectOption } from './conf-target.ts';
 
 const EXIT_ERRORS = 1;
 const EXIT_UNREADABLE = 2;
@@ -58,13 +51,10 @@ export function addCheck(conf: Command, context: PvecmContext): void {
       'compare with the running configuration, and report new risks and changes that require a restart',
     )
     .addOption(jsonOption)
-    .action(
-      async (files: string[], options: CheckOptions) =>
-        void (context.exitCode = await check(files, options, context.node)),
-    );
+    .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
 }
 
-async function check(files: readonly string[], options: CheckOptions, node: Node): Promise<number> {
+function check(files: readonly string[], options: CheckOptions, node: Node): number {
   let environment: Environment | undefined;
   let running: string | null = null;
   if ([...files, options.against].filter((file) => file === STDIN).length > 1) {
@@ -94,8 +84,7 @@ async function check(files: readonly string[], options: CheckOptions, node: Node
     }
     const read = readConfText(bytes);
     const given = options.against === undefined ? [file] : [file, options.against];
-    const chosen = chooseTarget(given, running ?? (read.ok ? read.value : ''), options, node);
-    const { description, ...target } = await withInstalledBuild(chosen, given, options, node);
+    const { description, ...target } = chooseTarget(given, running ?? (read.ok ? read.value : ''), options, node);
     const { advice, consequences, found } = read.ok
       ? evaluate(read.value, {
           ...target,

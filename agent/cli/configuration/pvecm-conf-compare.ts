@@ -9,7 +9,7 @@ import { messageOf } from '../../core/result.ts';
 import { answer, EXIT_USAGE, type JsonOption } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
 import { displayName, readConfFile, STDIN } from './conf-file.ts';
-import { chooseTarget, nameDialect, withInstalledBuild, type DialectOption } from './conf-target.ts';
+import { chooseTarget, nameDialect, type DialectOption } from './conf-target.ts';
 
 const FORMATS = { text: formatAsText, markdown: formatAsMarkdown, html: formatAsHtml };
 
@@ -22,12 +22,7 @@ export const formatOption = new Option('--format <format>', 'output format for t
   .conflicts('json');
 
 /** Returns the exit code, which is that of `conf check` for the new file. */
-export async function compareFiles(
-  oldFile: string,
-  newFile: string,
-  options: CompareOptions,
-  node: Node,
-): Promise<number> {
+export function compareFiles(oldFile: string, newFile: string, options: CompareOptions, node: Node): number {
   let before: string;
   let after: string;
   try {
@@ -38,9 +33,7 @@ export async function compareFiles(
     complain(`pvecm: ${messageOf(error)}\n`);
     return EXIT_USAGE;
   }
-  const given = [oldFile, newFile];
-  const chosen = chooseTarget(given, before, options, node);
-  const { description: _, ...target } = await withInstalledBuild(chosen, given, options, node);
+  const { description: _, ...target } = chooseTarget([oldFile, newFile], before, options, node);
   const names = [displayName(oldFile), displayName(newFile)] as const;
   const report = buildChangeReport({ before, after, names, facts: { ...target, profile: options.profile } });
   answer(options, { dialect: nameDialect(target, options), ...report }, FORMATS[options.format ?? 'text'](report));

@@ -144,7 +144,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .action(
       async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
         if (file !== undefined && newFile !== undefined) {
-          context.exitCode = await compareFiles(file, newFile, options, node);
+          context.exitCode = compareFiles(file, newFile, options, node);
           return;
         }
         if ([options.format, options.dialect, options.profile].some((option) => option !== undefined))

@@ -1,5 +1,5 @@
 /** Says whether a node can go on with its corosync.conf when it gets another build of Corosync. */
-import { requiresEncryption, type CorosyncBuild } from './builds.ts';
+import { requiresEncryption, type Builds, type CorosyncBuild } from './builds.ts';
 import { diagnose, findEngineErrors } from './diagnose.ts';
 import { remembered } from './remembered.ts';
 import { BUILD_RULES } from './rules/builds.ts';
@@ -9,6 +9,12 @@ import type { Diagnostic } from './rules/report.ts';
 export const listUpgradeWarnings = remembered((text): readonly Diagnostic[] =>
   diagnose(text).filter(({ rule }) => BUILD_RULES.includes(rule)),
 );
+
+/** Each node tests a file with its own Corosync, which cannot show that two builds read it differently. */
+export function whyNotForBuilds(text: string, builds: Builds): string | null {
+  const [error] = builds.length === 0 ? [] : findEngineErrors(text, { builds, hasTree: true });
+  return error === undefined ? null : `Line ${error.line}: ${error.message} ${error.why}`;
+}
 
 export const MOVE_FIRST =
   'Open Configuration, and apply the quick fix for Corosync 3.2. See "Move to encrypted knet" in the manual.';

@@ -2,7 +2,6 @@
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { readBuild, type CorosyncBuild } from '../../core/conf/builds.ts';
 import { loadCorosync } from '../../engine/corosync/libraries.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, startProgram, SYSTEM_PATH } from '../../os/run-program.ts';
@@ -52,11 +51,6 @@ async function installedCorosync(): Promise<string | null> {
   } catch {
     return null;
   }
-}
-
-export async function readInstalledBuild(): Promise<CorosyncBuild | null> {
-  const program = programPath('corosync');
-  return program === null ? null : runProgram(program, ['-v'], { timeoutMs: ANSWER_MS }).then(readBuild, () => null);
 }
 
 export function programPath(name: string): string | null {

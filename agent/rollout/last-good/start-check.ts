@@ -13,6 +13,7 @@ import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../core/result.ts';
+import { installedReader } from '../../node/packages/installed-build.ts';
 import { nodePackages } from '../../node/packages/node-packages.ts';
 import { ownEnvironment } from '../../node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';
@@ -27,7 +28,7 @@ export async function startFault(layout: NodeLayout, text: string, engine: Engin
     return cannot('Corosync is not installed on this node. Run "pvecm install-corosync" there');
   }
   const environment = await ownEnvironment(layout, text);
-  const [fault] = findEngineErrors(text, { dialect: corosync ? 'corosync3' : 'bundled', environment }).filter(
+  const [fault] = findEngineErrors(text, { ...installedReader(engine), environment }).filter(
     // The bundled engine has its own rules for keys: keyFault.
     ({ rule }) => corosync || rule !== 'authkey-missing',
   );

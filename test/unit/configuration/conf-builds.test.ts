@@ -1,8 +1,11 @@
 /** Compares our checks with the recorded verdicts of Corosync 3.1.7, and of 3.2.0 with and without udpu and unencrypted traffic. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { PLANS } from '../../../agent/changes/edit-conf/ask-nodes.ts';
+import { expressFor } from '../../../agent/changes/move-engine/express.ts';
 import { buildOf, COROSYNC_3_2, readBuild, type Builds } from '../../../agent/core/conf/builds.ts';
 import { isRejection } from '../../../agent/core/conf/diagnose.ts';
 import {
@@ -13,9 +16,11 @@ import {
   findEngineErrors,
   hover,
   reviewChange,
+  setValue,
   TEMPLATES,
 } from '../../../agent/core/conf/index.ts';
-import { findUpgradeObstacle } from '../../../agent/core/conf/upgrade.ts';
+import { findUpgradeObstacle, whyNotForBuilds } from '../../../agent/core/conf/upgrade.ts';
+import { listInstalledBuilds } from '../../../agent/node/packages/installed-build.ts';
 import { buildFile } from '../../node/conf/build-files.ts';
 
 const recorded = (
@@ -88,6 +93,39 @@ describe('the builds of a cluster', () => {
     assert.match(found(conf(), [OLD, WITH_UDPU]).join(), /^warning: .*3\.2 encrypts by default\.$/);
     assert.match(found(conf(), MIXED.slice(0, 1)).join(), /^info: /);
     assert.match(found(conf(), [COROSYNC_3_2]).join(), /^warning: /);
+  });
+
+  test('our agent accepts a cipher without a hash only where all nodes have 3.2, and compares their builds', () => {
+    const text = conf('crypto_cipher: aes256');
+    assert.equal(whyNotForBuilds(text, [COROSYNC_3_2]), null);
+    assert.match(whyNotForBuilds(text, MIXED) ?? '', /^Line 5: Encryption needs a crypto_hash/);
+    assert.match(whyNotForBuilds(conf(), MIXED) ?? '', /3\.2\.0 on n1 encrypts by default, unlike Corosync 3\.1\.9/);
+    assert.equal(whyNotForBuilds(conf('secauth: on'), MIXED), null);
+  });
+
+  test('a move from 3.2 to the bundled engine keeps the encryption that was the default', () => {
+    for (const text of [conf(), conf('crypto_cipher: aes128')]) {
+      const moved = expressFor(text, 'totem', [COROSYNC_3_2]);
+      assert.equal(moved.ok && moved.value.text, setValue(text, 'totem', 'secauth', 'on'));
+    }
+    assert.deepEqual(expressFor(conf(), 'totem', [OLD]), { ok: true, value: { text: conf(), notes: [] } });
+  });
+
+  test('a node reads its build again after an update, and sends it in a form that the planning node accepts', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-build-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const program = join(folder, 'corosync');
+    const install = (version: string): Builds => {
+      writeFileSync(`${program}.new`, `#!/bin/sh\necho "Corosync Cluster Engine, version '${version}'"`, {
+        mode: 0o700,
+      });
+      renameSync(`${program}.new`, program);
+      return listInstalledBuilds(program);
+    };
+    assert.deepEqual(['3.1.9', '3.2.0', '2.4.5'].map(install), [[OLD], [buildOf('3.2.0')], []]);
+    assert.deepEqual(listInstalledBuilds(join(folder, 'missing')), []);
+    const answer = { refusal: null, machine: { addresses: [] }, builds: install('3.2.0') };
+    assert.deepEqual(PLANS.answer.parse(answer), answer);
   });
 
   test('defaults, help and consequences follow the build', () => {

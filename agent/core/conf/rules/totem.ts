@@ -40,14 +40,13 @@ function checkEncryption(subject: Subject, transport: string, report: Report): v
   const { builds, document, dialect } = subject;
   const { totem } = model(document);
   const at = (name: string) => placeOfKey(document, 'totem', name);
-  // The file of our agent must also work with the bundled engine, which has the older defaults.
-  const { cipher, hash } = encryptionOf(totem, dialect, subject.hasTree && !subject.proxmox ? [] : builds);
+  const { cipher, hash } = encryptionOf(totem, dialect, builds);
   if (cipher !== 'none' && hash === 'none') {
     report.error({
       rule: 'cipher-needs-hash',
       at: at(totem.cryptoCipher === null ? 'secauth' : 'crypto_cipher'),
       message: 'Encryption needs a crypto_hash other than none.',
-      why: `${encryptionOf(totem, dialect, builds).hash === 'none' ? 'Corosync' : 'The agent'} rejects the file.`,
+      why: 'Corosync rejects the file.',
       fix: editing('Set "crypto_hash: sha256"', document, (text) => setValue(text, 'totem', 'crypto_hash', 'sha256')),
     });
   }

@@ -1,8 +1,8 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
-import { findEngineErrors } from '../../../../agent/core/conf/diagnose.ts';
 import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
 import { heldAgainstMachines } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { consequencesOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import { whyNotForBuilds } from '../../../../agent/core/conf/upgrade.ts';
 import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
 import type { AgentClient } from '../../agent/client.ts';
@@ -94,10 +94,9 @@ async function planOnMember(
 ): Promise<ConfPlan> {
   const member = verifyingMember(fleet, clusterId);
   const plan = { ...(await member.planConf({ text, baseDigest, editedMs: null })), ha: null };
-  // Each node tests the file with its own Corosync, but only the app knows the builds of all nodes.
-  const { builds } = fleet.cluster(clusterId);
-  const [conflict] = builds === undefined ? [] : findEngineErrors(plan.text, { builds, hasTree: true });
-  if (conflict !== undefined) throw new Error(`Line ${conflict.line}: ${conflict.message} ${conflict.why}`);
+  // The app also knows the builds of older agents, and a build that still runs after an update has replaced it.
+  const conflict = whyNotForBuilds(plan.text, fleet.cluster(clusterId).builds ?? []);
+  if (conflict !== null) throw new Error(conflict);
   const hosts = fleet.reachableMembers(clusterId);
   if (!hosts.some(({ agent }) => agent.kind === 'running' && agent.upgrade !== undefined)) return plan;
   // An older agent tells a plan nothing of its machine, so the app asks.
