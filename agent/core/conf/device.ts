@@ -7,6 +7,7 @@ import { applyKeepingComments } from './comments.ts';
 import { deletionOfLines, insertAtEnd, mustBeValue, removeKey, setValue, type TextEdit } from './edits.ts';
 import { model, type QuorumDevice } from './model.ts';
 import { remembered } from './remembered.ts';
+import { withQuorumFlag } from './setting-edits.ts';
 import { parse, sectionsAt, type ConfDocument, type Line, type Section } from './syntax.ts';
 
 /** The QDevice that votes; null when there is none, or it rests. */
@@ -62,10 +63,15 @@ export function restingHost(text: string): string | null {
 export function fitVotes(text: string): string {
   const { nodelist, quorum } = model(parse(text));
   // Beside a third node, two_node would give quorum to each node alone.
-  return fitExpectedVotes(
-    fitDevice(quorum.twoNode && nodelist.length > 2 ? removeKey(text, 'quorum', 'two_node') : text),
-  );
+  const fitted = fitDevice(quorum.twoNode && nodelist.length > 2 ? removeKey(text, 'quorum', 'two_node') : text);
+  return fitExpectedVotes(dropTieBreaker(fitted));
 }
+
+/** Corosync ignores auto_tie_breaker beside a QDevice while the votes are odd, and does not start once they are even. */
+export const dropTieBreaker = (text: string): string =>
+  deviceOf(text) !== null && model(parse(text)).quorum.autoTieBreaker
+    ? withQuorumFlag(text, 'auto_tie_breaker', false)
+    : text;
 
 /**
  * expected_votes overrides the nodelist (votequorum(5)). When it stays behind, two halves can both have quorum after a restart.

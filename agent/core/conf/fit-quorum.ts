@@ -1,5 +1,5 @@
 /** Adjusts the quorum options of a file after a node or the QDevice was added or removed in the editor. */
-import { fitExpectedVotes } from './device.ts';
+import { dropTieBreaker, fitExpectedVotes } from './device.ts';
 import { editOf } from './difference.ts';
 import { removeKey, setValue } from './edits.ts';
 import type { ConfFacts } from './facts.ts';
@@ -55,8 +55,8 @@ function dropMissingTieBreakers(text: string): string {
 }
 
 export function fitQuorum(text: string, facts: EditFacts): string {
-  const { nodelist, quorum } = model(parse(text));
-  let fitted = dropMissingTieBreakers(text);
+  let fitted = dropMissingTieBreakers(dropTieBreaker(text));
+  const { nodelist, quorum } = model(parse(fitted));
   if (quorum.device?.algorithm === '2nodelms' && nodelist.length !== 2)
     fitted = setValue(fitted, 'quorum.device.net', 'algorithm', 'lms');
   // Corosync does not start with these two options and an odd number of votes, unless it waits for all nodes.

@@ -21,7 +21,9 @@ const flags = computed(() => {
   return (Object.keys(QUORUM_FLAGS) as QuorumFlag[]).flatMap((flag) => {
     const setting = settings.find((one) => one.id === `quorum.${flag}`);
     const isOn = conf.quorum[QUORUM_FLAGS[flag]];
-    if (setting === undefined || (flag === 'two_node' && !isOn && conf.nodelist.length !== 2)) return [];
+    const isExcluded =
+      flag === 'two_node' ? conf.nodelist.length !== 2 : flag !== 'wait_for_all' && conf.quorum.device !== null;
+    if (setting === undefined || (isExcluded && !isOn)) return [];
     return [{ flag, isOn, name: nameOfSetting(setting), effect: effectWords(setting, situation) }];
   });
 });

@@ -1,7 +1,16 @@
 /** The options that votequorum disables at its start (exec/votequorum.c) take no part in a prediction. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose, model, parse, quorumWithout, withDevice } from '../../../agent/core/conf/index.ts';
+import {
+  applyEdits,
+  diagnose,
+  fitVotes,
+  model,
+  parse,
+  quorumWithout,
+  withDevice,
+} from '../../../agent/core/conf/index.ts';
+import { withNodeVotes, withoutNode, withProposedNode } from '../../../agent/core/conf/node-edits.ts';
 import { votingOf } from '../../../agent/core/conf/voting.ts';
 import { confOf, withQuorum } from './sample-designs.ts';
 
@@ -34,4 +43,18 @@ test('no finding warns of an option that is disabled', () => {
   assert.doesNotMatch(reasons(withQuorum(confOf([1, 1, 1]), BOTH)), /a single vote can be enough|tree-needs-majority/);
   const odd = withQuorum(withDevice(confOf([1, 1, 1]), 'qnetd'), { auto_tie_breaker: '1' });
   assert.doesNotMatch(reasons(odd), /device-excludes/);
+});
+
+test('a tie-breaker that is ignored beside a QDevice is removed before the votes become even', () => {
+  const plain = withDevice(confOf([1, 1, 1]), 'qnetd');
+  const odd = withQuorum(plain, { auto_tie_breaker: '1' });
+  const { fix } = diagnose(odd).find(({ rule }) => rule === 'tie-breaker-off') ?? assert.fail();
+  assert.equal(applyEdits(odd, fix?.edits ?? []), plain);
+  const facts = { ...READER, running: null };
+  const edited = [withProposedNode(odd, facts), withoutNode(odd, 0, facts), withNodeVotes(odd, 0, '2')];
+  const joined = fitVotes(withQuorum(withDevice(confOf([1, 1, 1, 1]), 'qnetd'), { auto_tie_breaker: '1' }));
+  for (const text of [joined, ...edited.map((made) => (made.ok ? made.value : assert.fail(made.error)))]) {
+    assert.doesNotMatch(text, /auto_tie_breaker/);
+    assert.doesNotMatch(JSON.stringify(diagnose(text)), /device-excludes/);
+  }
 });

@@ -61,9 +61,10 @@ export function pickEdit(text: string, facts: ConfFacts, chance: Chance): Diagra
   const ifDevice = (edit: () => Result<string, string>) => () => (quorum.device === null ? err('no QDevice') : edit());
   const addressesOn = (number: number) =>
     new Map(nodelist.map(({ nodeId }) => [nodeId ?? 0, `172.16.${number}.${nodeId}`]));
+  const fitted = quorum.device === null ? QUORUM : `${QUORUM}|quorum\\.auto_tie_breaker`;
   const edits: readonly (readonly [string, string, boolean, () => Result<string, string>])[] = [
-    ['add node', `node ${added.nodeId}\\..*|${QUORUM}`, true, () => withNode(text, added, facts)],
-    ['remove node', `${node}.*|${QUORUM}`, true, () => withoutNode(text, index, facts)],
+    ['add node', `node ${added.nodeId}\\..*|${fitted}`, true, () => withNode(text, added, facts)],
+    ['remove node', `${node}.*|${fitted}`, true, () => withoutNode(text, index, facts)],
     ['rename node', `${node}name`, true, () => withNodeName(text, index, `host${chance.below(99)}`, facts)],
     [
       'add QDevice',

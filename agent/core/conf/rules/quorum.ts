@@ -102,9 +102,11 @@ export function checkQuorum(subject: Subject, report: Report): void {
     report.warn({
       rule: 'tie-breaker-off',
       at: at('auto_tie_breaker'),
-      message: `auto_tie_breaker has no effect with an odd number of votes (${votes}) unless wait_for_all is set.`,
-      why: 'Corosync disables auto_tie_breaker and only logs a message.',
-      fix: waitingForAll(document),
+      message: `auto_tie_breaker has no effect with an odd number of votes (${votes})${device ? '' : ' unless wait_for_all is set'}.`,
+      why: device
+        ? 'It cannot be used together with a QDevice, so Corosync no longer starts once the number of votes is even.'
+        : 'Corosync disables auto_tie_breaker and only logs a message.',
+      fix: device ? removingOption(document, 'auto_tie_breaker') : waitingForAll(document),
     });
   }
   checkTieBreakerNode(subject, quorum.autoTieBreaker, report);
