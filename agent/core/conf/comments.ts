@@ -2,8 +2,25 @@
 import { remembered } from './remembered.ts';
 import { applyEdits, type TextEdit } from './text-edits.ts';
 
-/** Corosync knows only `#` at the start of a line. People also write `//` and `;`, and put all three after a value. */
-const MARKER = /#|(?<=^|[ \t]|^[^:]*:[ \t]*\d+)\/\/|(?<=^[ \t]*|^[^:]*:[ \t]*[\w.-]+[ \t]*);/;
+/** A key and a value of one word. A name, a path or a command may have several. */
+const AFTER_VALUE = String.raw`(?<=^[ \t]*(?!exec_|cluster_name|logfile|key)\w+:[ \t]*[\w.:-]+[ \t]+)`;
+
+/** Corosync knows only `#` at the start of a line. People also use the markers of other languages, and write notes after a value. */
+const MARKER = new RegExp(
+  [
+    /#/.source,
+    /(?<=^|[ \t]|^[^:]*:[ \t]*\d+)\/\//.source,
+    /(?<=^[ \t]*|^[^:]*:[ \t]*[\w.:-]+[ \t]*);/.source,
+    /(?<=^[ \t]*)\/\*/.source,
+    String.raw`${AFTER_VALUE}(?:/\*|<-+|--+(?= )|(?=\())`,
+    // Two words after a number are a note, unless they are its unit or another key.
+    /(?<=^[ \t]*(?!exec_|cluster_name)\w+:[ \t]*\d+[ \t]+)(?!(?:m?s|m?sec\w*|milli\w*|min\w*)\b)(?=\p{L}+ \p{L}[^:{}]*$)/u
+      .source,
+  ].join('|'),
+  'u',
+);
+/** Most lines fail this test, which is much faster. */
+const MAY_HAVE_COMMENT = /[#;/]|^[^:]*:[ \t]*\S+[ \t]+\S/;
 /** Corosync rejects a longer line, and the search for a marker is not linear. */
 const MAX_LINE_LENGTH = 512;
 
@@ -16,10 +33,20 @@ interface Comment {
 
 /** Null for a line without a comment. A `;` at the end of a line is none. */
 export function findComment(line: string): Comment | null {
-  const marker = /[#;/]/.test(line) ? MARKER.exec(line.slice(0, MAX_LINE_LENGTH)) : null;
-  const rest = marker === null ? '' : line.slice(marker.index + marker[0].length).trimEnd();
-  return marker === null || (marker[0] === ';' && rest === '') ? null : { column: marker.index + 1, text: `#${rest}` };
+  const start = line.slice(0, MAX_LINE_LENGTH);
+  const marker = MAY_HAVE_COMMENT.test(start) ? MARKER.exec(start) : null;
+  if (marker === null) return null;
+  const [sign] = marker;
+  const rest = line.slice(marker.index + sign.length).trimEnd();
+  if (sign === ';' && rest === '') return null;
+  const words = sign === '/*' ? rest.replace(/ ?\*\/$/, '') : rest;
+  return { column: marker.index + 1, text: `#${sign === '' ? ' ' : ''}${words}` };
 }
+
+export const formatRemovalMark = (node: string): string => `# The node ${node} was removed here.`;
+
+/** The app writes this comment, so an edit may delete it. */
+export const isRemovalMark = (line: string): boolean => /^\s*# The node \S+ was removed here\.\s*$/.test(line);
 
 /** A fix may replace the invisible characters in a comment, which is then still the same one. */
 const identify = ({ text }: Comment): string => text.replaceAll(/[\s\p{C}]/gu, '');
@@ -33,7 +60,7 @@ export function countComments(text: string): (comment: Comment) => number {
   return (comment) => found.get(identify(comment))?.length ?? 0;
 }
 
-/** The editor asks once for each fix of a text. */
+/** Cached, because the editor passes the same text once for each of its fixes. */
 const splitLines = remembered((text) => text.split('\n'), 1);
 
 const covers = (edit: TextEdit, line: number, column: number): boolean =>
@@ -54,7 +81,7 @@ export function keepComments(
     lines.slice(edit.line - 1, edit.endLine).flatMap((line, index) => {
       const comment = findComment(line.split('\r')[0] ?? '');
       // An empty comment after a value is what remains while the user deletes one letter by letter.
-      const isKept = comment !== null && (comment.text !== '#' || line.trim() === '#');
+      const isKept = comment !== null && !isRemovalMark(line) && (comment.text !== '#' || line.trim() === '#');
       const isCovered = isKept && covers(edit, edit.line + index, comment.column);
       return isCovered ? { edit, comment, indent: /^[ \t]*/.exec(line)?.[0] ?? '' } : [];
     }),

@@ -1,6 +1,6 @@
 /** Edits of a corosync.conf. Each changes only the lines it is about; comments, order and spacing stay. */
 import { type Result, err, ok } from '../result.ts';
-import { applyKeepingComments, findComment } from './comments.ts';
+import { applyKeepingComments, findComment, formatRemovalMark, isRemovalMark } from './comments.ts';
 import { type ConfAddress, linkOfKey, nodeOf, wholeNumber, linksOf } from './model.ts';
 import {
   type ConfDocument,
@@ -111,14 +111,29 @@ export function addNode(text: string, node: NewNode): Result<string, string> {
 /** Removes a node's section from the nodelist. */
 export function removeNode(text: string, nodeId: number): Result<string, string> {
   const section = nodesOf(text).find((one) => nodeOf(one).nodeId === nodeId);
-  return section === undefined ? err(`there is no node with nodeid ${nodeId}`) : removeSection(text, section);
+  return section === undefined ? err(`there is no node with nodeid ${nodeId}`) : removeNodeSection(text, section);
 }
 
-/** Removes a section of this text with everything in it but its comments. */
-export function removeSection(text: string, section: Section): Result<string, string> {
-  return section.closeLine === null
-    ? err('its section is not closed: add the missing "}"')
-    : ok(applyKeepingComments(text, deletionOfSection(parse(text), section)));
+/** Keeps the comments in and above the section. A mark then takes its place, or they would seem to describe the next node. */
+export function removeNodeSection(text: string, section: Section): Result<string, string> {
+  const { closeLine, line } = section;
+  if (closeLine === null) return err('its section is not closed: add the missing "}"');
+  const document = parse(text);
+  const above = document.lines[line - 2];
+  const own = document.lines.slice(line - 1, closeLine).map((inner) => inner.text);
+  const hasComments =
+    (above?.kind === 'comment' && !isRemovalMark(above.text)) || own.some((inner) => findComment(inner) !== null);
+  if (!hasComments) return ok(applyEdits(text, deletionOfSection(document, section)));
+  const [opening = ''] = own;
+  const mark = `${/^[ \t]*/.exec(opening)?.[0]}${markRemoval(section)}${opening.endsWith('\r') ? '\r\n' : '\n'}`;
+  return ok(applyKeepingComments(text, [{ ...deletionOfLines(line, closeLine), text: mark }]));
+}
+
+/** The comment that stands for a removed node. Its name may have a comment after it. */
+export function markRemoval(section: Section): string {
+  const { addresses, name, nodeId } = nodeOf(section);
+  const [label = '?'] = /[^\s#/;]{1,255}/.exec(name ?? addresses[0]?.address ?? String(nodeId ?? '')) ?? [];
+  return formatRemovalMark(label);
 }
 
 /** Deletes a section with its comments. Empty for one that is not closed. */

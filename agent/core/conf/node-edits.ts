@@ -1,8 +1,8 @@
 /** Adds, renames and removes a node in a file. A node is given by its index in the nodelist, because its ID may be missing. */
 import { err, ok, type Result } from '../result.ts';
 import { proposeAddress } from './address-proposals.ts';
-import { fitExpectedVotes } from './device.ts';
-import { indentStep, insertAtEnd, removeKey, removeSection, setInSection, setValue } from './edits.ts';
+import { dropTieBreaker, fitExpectedVotes } from './device.ts';
+import { indentStep, insertAtEnd, removeKey, removeNodeSection, setInSection, setValue } from './edits.ts';
 import { fitDeviceVotes, fitQuorum, needsSharedFiles, type EditFacts } from './fit-quorum.ts';
 import { linksOf, model, type ConfAddress, type ConfNode } from './model.ts';
 import { generateConf } from './new-file.ts';
@@ -122,7 +122,8 @@ export function withNodeVotes(text: string, index: number, typed: string): Resul
   const others = sections.filter((_, other) => other !== index).flatMap(({ entries }) => entries);
   const isImplied =
     typed === '' || (typed === '1' && sections.length > 1 && !others.some(({ name }) => name === 'quorum_votes'));
-  const edited = withSetting(text, nodeSetting(index, 'quorum_votes'), isImplied ? null : String(Number(typed)));
+  const votes = isImplied ? null : String(Number(typed));
+  const edited = dropTieBreaker(withSetting(text, nodeSetting(index, 'quorum_votes'), votes));
   const hasLastMan = model(parse(edited)).quorum.device?.algorithm === 'lms';
   return ok(fitExpectedVotes(hasLastMan ? fitDeviceVotes(edited) : edited));
 }
@@ -137,7 +138,7 @@ export function withoutNode(text: string, index: number, facts: EditFacts): Resu
     return err('A QDevice needs two nodes. Remove the QDevice first.');
   if (nodelist.every(({ votes }, other) => other === index || votes === 0))
     return err('No other node has a vote. Assign a vote to another node first.');
-  const removed = removeSection(text, section);
+  const removed = removeNodeSection(text, section);
   return removed.ok ? ok(fitQuorum(removed.value, facts)) : removed;
 }
 

@@ -8,6 +8,7 @@ import {
   deletionOfLines,
   deletionOfSection,
   interfacesOf,
+  markRemoval,
   removeKeyFrom,
   setInSection,
   whyNotValue,
@@ -52,15 +53,19 @@ function copied({ before, after }: Edit, section: Section | undefined, into: Sec
   const loose = after.lines
     .slice(into.line, into.closeLine)
     .filter(({ line }) => !into.sections.some((inner) => inner.line < line && line < (inner.closeLine ?? Infinity)));
+  // A node returns below the comments that were above it.
+  const mark = loose.find(({ text }) => section.name === 'node' && text.trim() === markRemoval(section));
   const leftovers = lines.flatMap(({ text }) => {
     const comment = findComment(text);
     if (comment === null || countAfter(comment) < countBefore(comment)) return [];
-    const index = loose.findIndex((line) => line.text.trim() === comment.text);
+    const index = loose.findLastIndex(
+      (line) => line.line < (mark?.line ?? Infinity) && line.text.trim() === comment.text,
+    );
     return index < 0 ? [] : loose.splice(index, 1);
   });
   return [
-    ...leftovers.map(({ line }) => deletionOfLines(line)),
-    insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join('')),
+    ...[...leftovers, ...(mark === undefined ? [] : [mark])].map(({ line }) => deletionOfLines(line)),
+    insertion(mark === undefined ? into.closeLine : mark.line + 1, lines.map(({ text }) => `${text}\n`).join('')),
   ];
 }
 

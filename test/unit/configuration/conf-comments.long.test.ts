@@ -1,7 +1,7 @@
 /** No fix, gesture, format, conversion or merge drops a comment, repeats one, or lets it change another line. FIX_ROUNDS=20 tries more. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findComment } from '../../../agent/core/conf/comments.ts';
+import { findComment, isRemovalMark } from '../../../agent/core/conf/comments.ts';
 import {
   applyEdits,
   diagnose,
@@ -45,7 +45,25 @@ function listFixes(text: string, options: Sample['options'], running: string | n
 test('a comment is found after a value, but not in a path, a command or a key', () => {
   for (const line of ['token: 1 # why', 'token: 1// why', 'token: 1; why', 'debug: on // why', '  ; why', '} # why'])
     assert.equal(findComment(line)?.text, '# why', line);
-  for (const line of ['logfile: /var//log', 'key: ab//cd', 'exec_a: /bin/true a; b', 'token: 1;'])
+  for (const line of [
+    'token: 1 /* why */',
+    '/* why */',
+    'token: 1 <-- why',
+    'token: 1 -- why',
+    'ring0_addr: fd00::1 ; why',
+  ])
+    assert.equal(findComment(line)?.text, '# why', line);
+  assert.equal(findComment('debug: on (for now)')?.text, '# (for now)');
+  assert.equal(findComment('token: 5000 for the WAN')?.text, '# for the WAN');
+  const values = ['token: 5 seconds at most', 'token: 5 000', 'nodeid: 1 and name: a', 'cluster_name: a (b)'];
+  for (const line of [
+    ...values,
+    'exec_a: test -- a',
+    'logfile: /var//log',
+    'key: ab//cd',
+    'exec_a: /bin/true a; b',
+    'token: 1;',
+  ])
     assert.equal(findComment(line), null, line);
 });
 
@@ -114,11 +132,30 @@ test('a gesture does the same with and without comments, and keeps them all', ()
     if (text.includes('\r')) assert.doesNotMatch(result.value, /(?<!\r)\n/);
     if (seed % 2 === 1) continue;
     const expected = pickEdit(plain, { ...file.facts, running: plain }, seeded(seed)).result;
-    const listSettings = (conf: string): string[] => conf.split(/\r?\n/).filter((line) => line !== '');
+    const listSettings = (conf: string): string[] =>
+      conf.split(/\r?\n/).filter((line) => line !== '' && !isRemovalMark(line));
     assert.ok(expected.ok);
     assert.deepEqual(listSettings(dropNotes(result.value)), listSettings(expected.value), `${name}\n${text}`);
   }
   for (const name of ['remove node', 'remove link', 'remove QDevice']) assert.ok(names.has(name), name);
+});
+
+test('a removed node leaves a mark below its comments, and its restore gives the file back', () => {
+  const restored = new Set<boolean>();
+  for (const seed of seeds(40)) {
+    const { text: good, options } = goodFile(seed);
+    const running = addComments(good, seeded(seed), { above: 1, trailing: 0 });
+    const removed = orSame(running, removeNode(running, 2));
+    if (removed === running) continue;
+    const lines = removed.split('\n');
+    const at = lines.findIndex((line) => / # The node \S+ was removed here\.$/.test(line));
+    assert.match(lines[at - 1] ?? '', /note/, removed);
+    assert.deepEqual(removed.match(/note\d+/g), running.match(/note\d+/g));
+    assert.doesNotMatch(orSame(good, removeNode(good, 2)), /#/);
+    const restore = listFixes(removed, options, running).find(({ title }) => title === 'Restore n2');
+    if (restore !== undefined) restored.add(applyEdits(removed, restore.edits) === running);
+  }
+  assert.deepEqual([...restored], [true]);
 });
 
 test('a field of the form keeps the comment after its value, and lets the user edit it', () => {

@@ -35,6 +35,8 @@ function countToleratedFailures(text: string, facts: ConfFacts): number {
 
 const listComments = (text: string): string[] =>
   parse(text).lines.flatMap((line) => (line.kind === 'comment' ? line.text : []));
+const isMark = (comment: string): boolean => /^\s*# The node \S+ was removed here\.\r?$/.test(comment);
+const listWritten = (text: string): string[] => listComments(text).filter((comment) => !isMark(comment));
 const listErrors = (text: string, facts: ConfFacts): string[] =>
   diagnose(text, facts).flatMap(({ message, severity }) => (severity === 'error' ? message : []));
 
@@ -61,7 +63,11 @@ test('no edit on the diagram changes another key, or weakens encryption or fault
         [],
         where,
       );
-      assert.deepEqual(listComments(after).sort(), listComments(text).sort(), where);
+      // A removed node leaves one line below its comments. All others stay in their order.
+      const marks = listComments(text).filter(isMark).length;
+      const newMarks = listComments(after).filter(isMark).length - marks;
+      assert.ok(newMarks === 0 || (newMarks === 1 && name === 'remove node'), where);
+      assert.deepEqual(listWritten(after), listWritten(text), where);
       if (text.includes('\r')) assert.doesNotMatch(after, /(?<!\r)\n/, where);
       const readCrypto = (conf: string) => encryptionOf(model(parse(conf)).totem, facts.dialect);
       assert.deepEqual(readCrypto(after), readCrypto(text), where);
@@ -79,9 +85,7 @@ test('no edit on the diagram changes another key, or weakens encryption or fault
         count('fewer links');
         assert.ok(rules.includes('worse-links'), `${rules.join()} ${where}`);
       }
-      // Corosync accepts auto_tie_breaker beside a QDevice only while it ignores it, so the next node rightly makes an error.
-      const { autoTieBreaker, device } = model(parse(after)).quorum;
-      if (!autoTieBreaker || device === null) text = after;
+      text = after;
     }
   }
   assert.equal([...seen.values()].filter((times) => times >= 5).length, 15, JSON.stringify([...seen]));
