@@ -6,7 +6,7 @@ import { readBackupName } from '../../core/guests/conf/backup-names.ts';
 import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { isOn } from '../../core/guests/conf/properties.ts';
-import { findSharedIdentity } from '../../core/guests/conf/shared-identity.ts';
+import { findSharedAddresses, findSharedIdentity } from '../../core/guests/conf/shared-identity.ts';
 import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { overFormer } from '../../core/guests/conf/unused-disks.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
@@ -28,6 +28,7 @@ import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { isGuestNumber, withNumber, type MadeGuest } from '../create/create-guest.ts';
 import { makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
+import { allPublished } from '../reports/published-guests.ts';
 import { unpackContainer } from './unpack-container.ts';
 import { unpackVm } from './unpack-vm.ts';
 import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
@@ -92,11 +93,22 @@ async function restore(
   );
   if (!start) return { vmid, notes };
   const started = await procedure.step('start', () =>
-    startHaAware(ports, made).catch((error: unknown) => {
+    startUnlessInUse(ports, made).catch((error: unknown) => {
       throw new Error(`${nameOf(made)} was restored, but did not start: ${messageOf(error)}`, { cause: error });
     }),
   );
   return { vmid, notes: [...new Set([...notes, ...started])] };
+}
+
+/** Two running guests with one address would both become unreachable. A guest of an offline node may still run. */
+async function startUnlessInUse(ports: GuestPorts, guest: HeldGuest): Promise<readonly string[]> {
+  const published = await allPublished(ports.tree);
+  const running = (await guestFiles(ports.tree, null)).filter(
+    ({ node, vmid }) => published.get(node)?.guests[vmid]?.state === 'running',
+  );
+  const shared = findSharedAddresses(guest, running);
+  if (shared.length > 0) throw new Error(shared.join('; '));
+  return startHaAware(ports, guest);
 }
 
 /** The former guest loses nothing until the new disks are flushed and the tree has the new file. */

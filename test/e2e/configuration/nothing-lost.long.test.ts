@@ -139,6 +139,23 @@ test('a restore warns of the running original, and so does the start of the copy
   assert.doesNotMatch(result, /MAC/);
 });
 
+test('a restore does not start a copy whose address a running guest has', async () => {
+  await go('guests');
+  await button('Restore a backup…').click();
+  await page.getByTestId('restore-warning').getByText('is running').waitFor();
+  await page.getByLabel('Start after restore').click();
+  const countRunning = async (): Promise<number> =>
+    (await demo.api.guests(demo.cluster().id)).guests.filter(({ state }) => state === 'running').length;
+  const running = await countRunning();
+  await button('Restore').click();
+  await page
+    .getByText(/was restored, but did not start: ipconfig0 has the same IP address as guest/)
+    .first()
+    .waitFor();
+  await inAllLooks(view, 'nothing-lost/not-started');
+  assert.equal(await countRunning(), running);
+});
+
 test('Files asks before it saves a broken storage.cfg, and the cluster is then not healthy', async () => {
   const good = await demo.read('demo1', 'storage.cfg');
   await go('files/storage.cfg');
