@@ -41,7 +41,7 @@ const taskStore = (name: string): Store<never> => ({
   decode: checkLines((line) => readTask(line) !== null || isNewerTask(line)),
 });
 
-/** Parsing its 16 MiB would slow down every command. */
+/** Checks only the ends of each line, because parsing a log of 16 MiB would slow down every command. */
 const commandStore = (name: string): Store<never> => ({
   name,
   loss: 'Some commands are missing from the command log.',
@@ -115,7 +115,7 @@ export class DamageNotices {
   readonly #directory: string;
   readonly #changed: () => void;
   readonly #timer: NodeJS.Timeout;
-  /** Those that the start has found, in files that are not checked again. */
+  /** The unsaved notices about files that are checked only at the start. */
   readonly #ofStart: readonly string[];
   readonly #dismissed = new Set<string>();
   #all: readonly DamageNotice[];
@@ -141,7 +141,7 @@ export class DamageNotices {
     if (!isDeepStrictEqual(before, this.#all)) this.#changed();
   }
 
-  /** The copies stay. */
+  /** Deletes the notices, and keeps the copies of the damaged files. */
   dismiss(messages: readonly string[]): void {
     repairStores(this.#directory);
     for (const { file, message } of this.#all.filter((notice) => messages.includes(notice.message))) {

@@ -49,7 +49,7 @@ export const HOSTS: Store<Saved & { readonly version: number }> = {
   decode: decodeJson(file, VERSION),
 };
 
-/** Returns what can be used of the file. */
+/** Returns the intact entries of the file. */
 export function loadSettings(directory: string): Saved {
   const { hosts: listed, marks: marked, maintenance } = readStore(directory, HOSTS).value ?? EMPTY;
   return { hosts: listed, marks: marked, maintenance };
@@ -62,7 +62,7 @@ export function loadSettings(directory: string): Saved {
 export const saveSettings = (directory: string, next: Saved, known: Saved): void =>
   updateStore(directory, HOSTS, ({ fault, value }) => ({
     version: VERSION,
-    // What a damaged file lacks was not removed by another app.
+    // An entry that is missing from a damaged file must not count as removed by another app.
     ...(value === null ? next : merged(value, fault === null ? known : EMPTY, next)),
   }));
 

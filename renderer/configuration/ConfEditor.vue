@@ -210,7 +210,7 @@ function press(event: KeyboardEvent): void {
   event.preventDefault();
 }
 
-/** It runs before Monaco, which keeps its keys to itself. */
+/** Listens in the capture phase, because Monaco stops the propagation of the keys that it handles. */
 function passUndoOn({ altKey, ctrlKey, key, metaKey, shiftKey, target }: KeyboardEvent): void {
   if (target instanceof HTMLInputElement && target.type === 'search') return;
   const isUndo = (ctrlKey || metaKey) && !altKey && !shiftKey && key.toLowerCase() === 'z';

@@ -40,7 +40,7 @@ interface Loss {
 }
 
 export interface EditState extends Edits {
-  /** The newest first. They last as long as the window. */
+  /** The edits that can be brought back, newest first. They are not stored. */
   readonly losses: readonly Loss[];
   /** The last read of the cluster. */
   readonly opened: OpenedConf | null;

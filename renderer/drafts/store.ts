@@ -48,7 +48,7 @@ export const useDrafts = defineStore('drafts', () => {
     },
     { immediate: true, flush: 'post' },
   );
-  /** By their keys, the last one last. They are never stored, and so last as long as the window. */
+  /** The discarded drafts of each key, oldest first. They are not stored, so they end with the window. */
   const discarded = shallowReactive(new Map<string, readonly Draft[]>());
   // A draft that cannot be stored is lost with the page.
   window.addEventListener('beforeunload', (event) => {

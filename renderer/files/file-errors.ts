@@ -5,8 +5,6 @@ import { toSentence } from '../../agent/core/typography.ts';
 import { backend } from '../connection/backend.ts';
 import { bytesOf } from '../connection/decode.ts';
 
-const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
-
 /** A sentence for each error of `text`. `onProxmox`: Proxmox VE reads the file, and not our agent. */
 export async function findFileErrors(
   hostId: string,
@@ -17,7 +15,7 @@ export async function findFileErrors(
   // A file that is missing counts as empty. Any other failure also stops the write that follows.
   const read = (own: string): Promise<string> =>
     backend.readFile(hostId, own).then(
-      (base64) => decode(bytesOf(base64)),
+      (base64) => new TextDecoder().decode(bytesOf(base64)),
       () => '',
     );
   const behind = onProxmox ? null : fileBehind(path);

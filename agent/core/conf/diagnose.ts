@@ -51,7 +51,7 @@ const TIME_BOMBS = new Set([
 
 /** Rules that need only a line and the section around it. */
 const PARSER_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkParser];
-/** Like those, but only for the sections that Corosync does not ignore. */
+/** Rules for single lines that skip the sections which Corosync ignores. */
 const VALUE_RULES = [checkTrailing, checkValues, checkSections];
 /** Rules that need all sections in their places. */
 const FILE_RULES = [
@@ -126,7 +126,7 @@ export interface DiagnoseOptions {
   readonly hasTree?: boolean;
 }
 
-/** A node that the file removes will not read it. Where the names do not tell, every build counts. */
+/** Leaves out the builds of nodes that the file removes. Keeps all builds if a node has no name, or if no name matches. */
 function listReaders(document: ConfDocument, builds: Builds): Builds {
   if (builds.length < 2) return builds;
   const names = model(document).nodelist.map(({ name }) => name);

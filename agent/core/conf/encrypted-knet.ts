@@ -25,7 +25,7 @@ function turnOnEncryption(text: string): string {
     return value === undefined ? [] : { ...valueRange(entry), text: value };
   });
   const replaced = applyEdits(text, edits);
-  // The defaults depend on the release, so the file must name both.
+  // The defaults depend on the release, so the file must set the cipher and the hash.
   const { cipher, hash } = encryptionOf(model(parse(replaced)).totem, 'corosync3');
   return cipher === 'none' || hash === 'none' ? setValue(replaced, 'totem', 'secauth', 'on') : replaced;
 }

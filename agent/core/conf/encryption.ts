@@ -29,7 +29,7 @@ export function keyFileInUse(text: string): string | null {
   return protectionOf(text) === 'none' ? null : (totem.keyFile ?? (totem.key === null ? AUTHKEY : null));
 }
 
-/** Only then can an apply replace that file safely: neither the running engine nor a rollback reads it. */
+/** An apply can replace the authkey only in such a change, because neither the running engine nor a rollback reads it. */
 export const startsToUseAuthkey = ({ after, before }: { readonly before: string; readonly after: string }): boolean =>
   keyFileInUse(after) === AUTHKEY && keyFileInUse(before) !== AUTHKEY;
 

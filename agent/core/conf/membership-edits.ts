@@ -36,7 +36,7 @@ const findIndex = (text: string, node: ConfNode): number =>
 const findSection = (text: string, node: ConfNode): Section | undefined =>
   sectionsAt(parse(text), 'nodelist.node')[findIndex(text, node)];
 
-/** Its comments go with it. */
+/** Deletes the node with its comments, which `mergeDraft` puts back after the merge. */
 function dropNode(text: string, node: ConfNode): string {
   const section = findSection(text, node);
   return section === undefined ? text : applyEdits(text, deletionOfSection(parse(text), section));

@@ -5,7 +5,7 @@ import type { CorosyncConf } from './model.ts';
 /** auto_tie_breaker is set, and its auto_tie_breaker_node names a node. Corosync checks that before anything else. */
 export const hasTieBreaker = ({ quorum }: CorosyncConf): boolean => quorumSettingsOf(new Map(), quorum).autoTieBreaker;
 
-/** Every prediction reads these in place of the options of the file. A disabled two_node has still turned on wait_for_all. */
+/** Returns the options that predictions must use instead of those in the file. A disabled two_node has still turned on wait_for_all. */
 export function quorumInEffect(conf: CorosyncConf): CorosyncConf['quorum'] {
   const { nodelist, quorum } = conf;
   const isOdd = nodelist.reduce((sum, { votes }) => sum + votes, 0) % 2 === 1;

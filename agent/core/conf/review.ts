@@ -85,7 +85,7 @@ function listDoubts(text: string, { dialect, proxmox }: ReviewFacts, found: read
   const ofProxmox = proxmox === true ? [] : listProxmoxDoubts(text);
   return [
     ...(ofThree === null ? [] : [ofThree]),
-    // Their fix would break a cluster that does run Corosync 2.
+    // These warnings get no fix, because it would break a cluster that runs Corosync 2.
     ...(dialect === 'corosync2' ? listUpgradeWarnings(text).map((warning) => ({ ...warning, fix: null })) : []),
     ...noteKeptDialect(text, dialect),
     ...ofProxmox.filter(({ line }) => !found.some((problem) => problem.severity === 'error' && problem.line === line)),

@@ -1,4 +1,4 @@
-/** What a restored or cloned guest has in common with other guests. */
+/** Finds the name and the addresses that a restored or cloned guest shares with other guests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';

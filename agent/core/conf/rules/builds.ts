@@ -41,7 +41,7 @@ export const BUILD_RULES = [
 ];
 
 interface Refusal extends Omit<Mistake, 'message'> {
-  /** Continues the name of the program. */
+  /** Completes a sentence that begins with the name of the program. */
   readonly clause: string;
   readonly isRefusedBy: (build: CorosyncBuild) => boolean;
 }

@@ -33,7 +33,7 @@ export interface Fix {
   readonly edits: readonly TextEdit[];
 }
 
-/** A title names a value, a line or a section, and never the comments in it. */
+/** Makes a fix keep the comments in the text that it removes, because its title does not mention them. */
 export const keepingComments = (text: string, fix: Fix): Fix => ({ ...fix, edits: keepComments(text, fix.edits) });
 
 /** The programs besides Corosync that read the file. */

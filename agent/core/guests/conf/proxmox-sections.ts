@@ -4,10 +4,10 @@
  */
 import { STORAGE_KINDS } from '../../conf/storage-kinds.ts';
 
-/** Each section begins with its ID alone. */
+/** In these files, a section header has an ID and no type. */
 const UNTYPED_FILES = ['directory', 'pci', 'usb'].map((name) => `mapping/${name}.cfg`);
 
-/** The health check reads these. */
+/** The files that the health check reads. It does not read SECRET_FILES. */
 const PROXMOX_SECTION_FILES = [
   ...['storage', 'jobs', 'replication', 'domains', 'status', 'notifications'].map((name) => `${name}.cfg`),
   ...['resources', 'groups', 'rules'].map((name) => `ha/${name}.cfg`),

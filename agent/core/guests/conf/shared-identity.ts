@@ -52,7 +52,7 @@ function describeShared(guest: Guest, all: readonly Guest[], list: (guest: Guest
 export const findSharedAddresses = (guest: Guest, all: readonly Guest[]): string[] =>
   describeShared(guest, all, listAddresses);
 
-/** The same, and one for the name. */
+/** The clauses of `findSharedAddresses`, and one for a shared name. */
 export const findSharedIdentity = (guest: Guest, all: readonly Guest[]): string[] => [
   ...findSharedAddresses(guest, all),
   ...describeShared(guest, all, listNames),
