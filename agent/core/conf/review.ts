@@ -9,10 +9,11 @@ import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
 import { plannedChanges, reloadFindings, type PlannedChange } from './effects.ts';
 import { createFixGuard, guardProblems } from './guard-fixes.ts';
+import { wholeNumber } from './model.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
 import { isFileWarning } from './refusals/file-warnings.ts';
 import type { Diagnostic, Environment } from './rules/report.ts';
-import { parse } from './syntax.ts';
+import { entryAt, parse } from './syntax.ts';
 import { listUpgradeWarnings } from './upgrade.ts';
 import { checkVersionStep } from './version-step.ts';
 import { checkDependentTimers } from './watchdogs/dependent-timers.ts';
@@ -54,6 +55,12 @@ export const findFatalError = (problems: readonly Diagnostic[]): Diagnostic | nu
 
 const SEVERITIES = ['error', 'warning', 'info'];
 
+/** A forecast would use the default of such a timer, but the engine rejects the file. */
+const hasUnreadableTimer = (text: string): boolean =>
+  ['token', 'token_coefficient', 'consensus']
+    .flatMap((name) => entryAt(parse(text), 'totem', name) ?? [])
+    .some(({ value }) => wholeNumber(value) === null);
+
 /** Never throws. */
 export function reviewChange(text: string, facts: ReviewFacts): Review {
   const found = editProblems(text, facts);
@@ -69,12 +76,13 @@ export function reviewChange(text: string, facts: ReviewFacts): Review {
   const problems = [...guardProblems(ofFile, text, guard), ...ofProfile.map(guard)].sort(
     (a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line,
   );
+  const hasTimes = !hasUnreadableTimer(text);
   return {
     problems,
     isComplete: true,
     changes: facts.running === null ? null : listChanges(facts.running, text, facts, problems),
-    consequences: consequencesOf(text, facts).rows,
-    timeline: buildTimeline(text, facts),
+    consequences: consequencesOf(text, facts).rows.filter(({ topic }) => hasTimes || topic !== 'outage'),
+    timeline: hasTimes ? buildTimeline(text, facts) : null,
     advice: reviewDesign(text, facts, problems).map(guard),
   };
 }

@@ -112,6 +112,14 @@ test('the first fix in Problems for a comment after any value moves that comment
   }
 });
 
+test('no failure times are predicted from a timer whose comment makes it invalid', () => {
+  const { text, options } = goodFile(0);
+  const predict = (token: string) =>
+    reviewChange(setValue(text, 'totem', 'token', token), { ...options, running: null }).timeline;
+  assert.notEqual(predict('5000'), null);
+  assert.equal(predict('5000 # why'), null);
+});
+
 test('the fix for a shell prompt does not keep its command as a comment', () => {
   const { text, options } = goodFile(0);
   const pasted = `root@n1:~# cat corosync.conf\n${text}`;
