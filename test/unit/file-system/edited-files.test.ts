@@ -72,7 +72,7 @@ describe('a file that a service cannot read', () => {
         /the pool db is not defined in user\.cfg$/,
       ],
       ['storage.cfg', 'lvm: big\n\tvgname big\n', 'dir: data\n', /^the storage data cannot be used: it has no path$/],
-      ['storage.cfg', '', 'dir data\n', /^line 1 .* no disks or backups are deleted$/],
+      ['storage.cfg', '', 'dir data\n\tpath /data\n', /^line 1 \("dir data"\) cannot .* cannot be deleted$/],
       ['datacenter.cfg', '# mine\nnext-id: lower=200\n', 'next-id: lower=2\n', /^no VMID can be chosen/],
       ['datacenter.cfg', 'keyboard: de\n', 'migration secure\n', /^line 1 cannot be parsed/],
       [PATH, 'cipassword: secret\n', 'cipassword secret\n', /^line 1 cannot be parsed, so this guest cannot be cloned/],

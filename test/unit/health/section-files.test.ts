@@ -36,7 +36,7 @@ test('a line that Proxmox VE ignores in a file of sections is a warning, and no 
   assert.deepEqual(examine(good), []);
   for (const [path, text, expected] of [
     ['storage.cfg', 'dir: local\n\nnfs nas\n\texport /a\n', /Line 3 is not a section header \(TYPE: ID\)[^.]*\.$/],
-    ['storage.cfg', 'dir: local\n \nnfs: nas\n', /Line 3 has no empty line above it, so the section "nas"/],
+    ['storage.cfg', 'dir: local\n \nnfs: nas\n', /Line 3 has no empty line above it \(that line has a space.*"nas"/],
     ['status.cfg', 'influxdb: metrics\ntoken secret\n', /Line 2 is not indented/],
     ['ha/resources.cfg', 'vm: 100\n\n\tstate stopped\n', /Line 3 is indented, but follows no section header/],
     ['ha/resources.cfg', 'vm: 100\n\nvm: 100\n', /Line 3 repeats the ID "100"/],

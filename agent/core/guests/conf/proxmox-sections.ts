@@ -33,7 +33,8 @@ export function findIgnoredLines(path: string, text: string): string[] {
   const mistakes: string[] = [];
   /** `lost`: the header was not read, and that is reported already. */
   let place: 'between' | 'section' | 'lost' = 'between';
-  for (const [index, line] of text.split('\n').entries()) {
+  const lines = text.split('\n');
+  for (const [index, line] of lines.entries()) {
     const report = (clause: string): number => mistakes.push(`line ${index + 1} ${clause}`);
     const id = header.exec(line)?.[2];
     if (line === '') place = 'between';
@@ -41,7 +42,10 @@ export function findIgnoredLines(path: string, text: string): string[] {
     else if (place === 'section') {
       if (/^\s/.test(line)) continue;
       if (id === undefined) report('is not indented, so that option is ignored');
-      else report(`has no empty line above it, so the section "${id}" is ignored`);
+      else {
+        const cause = /^\s+$/.test(lines[index - 1] ?? '') ? ' (that line has a space or a Windows line ending)' : '';
+        report(`has no empty line above it${cause}, so the section "${id}" is ignored`);
+      }
     } else if (id === undefined) {
       place = 'lost';
       if (/^\s/.test(line))

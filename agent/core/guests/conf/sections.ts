@@ -31,10 +31,14 @@ export function readSections(text: string): Sections {
   const sections = new Map<string, Open>();
   const unread: string[] = [];
   let open: Open | null = null;
+  /** The options below a broken header are not named, because that header is the mistake. */
+  let isBelowBroken = false;
   for (const [index, whole] of linesOf(text).entries()) {
     const line = whole.trim();
     const [, type, id] = HEADER.exec(withoutComment(line)) ?? [];
     const [, key, rest = ''] = (/^\s/.test(whole) ? OPTION.exec(line) : null) ?? [];
+    if (key !== undefined && isBelowBroken) continue;
+    isBelowBroken = false;
     if (line === '') open = null;
     else if (line.startsWith('#')) {
       // The lines below a header that is commented out do not belong to the section above.
@@ -49,7 +53,10 @@ export function readSections(text: string): Sections {
     } else {
       unread.push(lineName(index, line));
       // It may be a header with a mistake.
-      if (key === undefined && (!/^\s/.test(whole) || line.includes(':'))) open = null;
+      if (key === undefined && (!/^\s/.test(whole) || line.includes(':'))) {
+        open = null;
+        isBelowBroken = true;
+      }
     }
   }
   return { sections: [...sections.values()], unread: unread.length === 0 ? null : listed(unread) };

@@ -58,7 +58,7 @@ function storageFaults(text: string): string[] {
   return [
     ...(unread === null
       ? []
-      : [`${unread} cannot be parsed, so a storage may be missing, and no disks or backups are deleted`]),
+      : [`${unread} cannot be parsed, so a storage may be missing, and disks and backups cannot be deleted`]),
     ...readStorages(text).flatMap(({ fault, id, isDisabled }) =>
       fault === null || isDisabled ? [] : [`the storage ${id} cannot be used: ${fault}`],
     ),
