@@ -171,7 +171,7 @@ export function chooseRun(seed: number, count: number, extraStates: readonly Sta
   ).flat();
 }
 
-/** test/README.md says why these run only with a seed or by their name. */
+/** README.md says why these run only with a seed or by their name. */
 const needsRequest = ({ fault, state }: AnyCombination): boolean =>
   fault === 'node-loses-power' || (fault === 'node-rebooted' && state === 'ha-armed');
 

@@ -1,4 +1,4 @@
-/** The apply matrix as a test suite for one target. test/README.md describes its environment variables. */
+/** The apply matrix as a test suite for one target. README.md describes its environment variables. */
 import assert from 'node:assert/strict';
 import { relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';

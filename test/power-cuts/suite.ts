@@ -1,4 +1,4 @@
-/** The power cuts as a test suite for one type of cluster. test/README.md describes its environment variables. */
+/** The power cuts as a test suite for one type of cluster. README.md describes its environment variables. */
 import assert from 'node:assert/strict';
 import { relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The cases for a change of addresses as a test suite for one target. test/README.md describes its environment variables. */
+/** The cases for a change of addresses as a test suite for one target. ../README.md describes its environment variables. */
 import { after, before, describe, test } from 'node:test';
 import { COMMIT } from '../../../build/test-run/environment.ts';
 import { lotOf } from '../../../build/test-run/turns.ts';

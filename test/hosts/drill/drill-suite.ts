@@ -1,4 +1,4 @@
-/** The drills on a real cluster of three nodes with HA, two links and a QDevice. test/README.md describes the environment variables. */
+/** The drills on a real cluster of three nodes with HA, two links and a QDevice. README.md describes the environment variables. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

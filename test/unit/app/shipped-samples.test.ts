@@ -1,4 +1,4 @@
-/** The samples that come with the app must show all that a capture can. test/README.md says how to record them again. */
+/** The samples that come with the app must show all that a capture can. test/broken-states/README.md says how to record them again. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test, type TestContext } from 'node:test';

@@ -59,9 +59,10 @@ test('the release runs matrices that exist, with variables that the tests descri
   const read = (path: string): string => readFileSync(join(project, path), 'utf8');
   const rows = [...read('.github/workflows/test.yml').matchAll(/\{ file: (\S+), cases: (\w+)=/g)];
   assert.ok(rows.length > 0);
+  const readmes = globSync('test/**/README.md', { cwd: project }).map(read).join('\n');
   for (const [, file, variable = ''] of rows) {
     assert.ok(existsSync(join(project, `test/${file}.long.test.ts`)), file);
-    assert.ok(read('test/README.md').includes(variable), variable);
+    assert.ok(readmes.includes(variable), variable);
   }
 });
 

@@ -1,4 +1,4 @@
-/** Interrupts a join or a rename on Proxmox VE at a step of its job. `INTERRUPTIONS` chooses the cases (test/README.md). */
+/** Interrupts a join or a rename on Proxmox VE at a step of its job. `INTERRUPTIONS` chooses the cases (test/hosts/proxmox/README.md). */
 import assert from 'node:assert/strict';
 import { until } from '../../../node/lab-nodes.ts';
 import { isPaused, pauseJobAt, resumeJob, waitForJob } from '../../job-pauses.ts';

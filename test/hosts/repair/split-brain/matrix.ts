@@ -1,6 +1,6 @@
 /**
  * Repairs a split brain through the calls of the page, with an event after one of the steps. The discarded side has more writes, the kept
- * side goes on writing, and the network is fixed before the administrator returns. test/README.md describes the cases and the oracle.
+ * side goes on writing, and the network is fixed before the administrator returns. README.md describes the cases and the oracle.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
