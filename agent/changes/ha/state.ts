@@ -1,4 +1,5 @@
 /** The state of high availability, as the commands and the app show it. */
+import { whyNotArmed } from '../../core/changes/edit-conf/early-arming.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { diskStorages } from '../../guests/storages/nfs.ts';
@@ -14,6 +15,7 @@ import {
 import type { Check } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
+import { openApply } from '../edit-conf/apply.ts';
 import { proofPorts } from '../storage/check-shared.ts';
 import {
   askMembers,
@@ -153,6 +155,8 @@ export async function pauseHa(
   node: Node,
   { author, isPaused }: { readonly isPaused: boolean; readonly author: string },
 ): Promise<void> {
+  const refusal = isPaused ? null : whyNotArmed(await openApply(node));
+  if (refusal !== null) throw new Error(refusal);
   if (!isPaused && isInstalled()) {
     await followNames(node, () => undefined);
     await untilPacemakerIsWhole(node);

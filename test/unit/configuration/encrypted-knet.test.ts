@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { KeyRecipient, sealKey } from '../../../agent/changes/edit-conf/sealed-key.ts';
+import { whyNotArmed } from '../../../agent/core/changes/edit-conf/early-arming.ts';
 import { findAuthkeyFault } from '../../../agent/core/changes/edit-conf/new-authkey.ts';
 import { findEngineErrors } from '../../../agent/core/conf/diagnose.ts';
 import { methodOf, plannedChanges } from '../../../agent/core/conf/effects.ts';
@@ -202,4 +203,15 @@ describe('the new key on a node with the agent', () => {
     tryKey(true);
     assert.equal(readlinkSync(authkey), 'elsewhere');
   });
+});
+
+test('HA cannot be armed while an apply or its rollback may still restart Corosync', () => {
+  for (const method of ['whole-restart', 'rolling-restart'] as const) {
+    assert.match(whyNotArmed({ method, phase: 'confirm' }) ?? '', /on trial.*Keep the change or roll it back first/);
+    for (const phase of ['prepare', 'install', 'effect', 'revert'] as const)
+      assert.match(whyNotArmed({ method, phase }) ?? '', /Wait for this to finish/);
+    assert.equal(whyNotArmed({ method, phase: 'stalled' }), null);
+  }
+  assert.equal(whyNotArmed({ method: 'reload', phase: 'confirm' }), null);
+  assert.equal(whyNotArmed(null), null);
 });

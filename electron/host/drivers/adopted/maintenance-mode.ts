@@ -1,6 +1,7 @@
 /** Disarms high availability (HA) at the administrator's request, in the same way as a change does, and arms it again. */
+import { whyNotArmed } from '../../../../agent/core/changes/edit-conf/early-arming.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
-import type { HaView } from '../../api.ts';
+import type { ClusterView, HaView } from '../../api.ts';
 import { runOn, type Member } from '../../read-host/ask-members.ts';
 import { HA_SHELL } from '../../node-scripts/scripts.ts';
 import { formatNote } from '../../task-log/change-notes.ts';
@@ -16,6 +17,12 @@ export interface HaAnswer {
 }
 
 export const NO_HA_RUNS = 'High availability is not running on any reachable node.';
+
+/** Throws while a trial needs HA to stay disarmed. */
+export function checkArming({ trial }: Pick<ClusterView, 'trial'>): void {
+  const refusal = whyNotArmed(trial);
+  if (refusal !== null) throw new Error(refusal);
+}
 
 export async function switchHa(by: Disarmed['by'], members: readonly Member[], isDisarmed: boolean): Promise<void> {
   await (isDisarmed ? disarmHa : armHa)(by, members, (member, command) =>

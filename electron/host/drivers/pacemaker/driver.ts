@@ -7,7 +7,7 @@ import { adoptedDriver } from '../adopted/driver.ts';
 import { membersOf } from '../adopted/members.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
 import { expectVotesThrough } from '../adopted/operations.ts';
-import { setMaintenanceMode } from '../adopted/maintenance-mode.ts';
+import { checkArming, setMaintenanceMode } from '../adopted/maintenance-mode.ts';
 import { renameWith } from '../adopted/rename.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
@@ -55,7 +55,10 @@ export const pacemakerDriver: ClusterDriver = {
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,
-    pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),
+    async pauseHa({ fleet }, clusterId, isPaused) {
+      if (!isPaused) checkArming(fleet.cluster(clusterId));
+      await setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused);
+    },
   },
   shutdown: { kind: 'pacemaker' },
   drill: true,

@@ -7,7 +7,14 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../read-host/ask-members.ts';
 import type { Answers } from '../driver.ts';
 import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';
-import { HA_IS_DISARMED, HA_QUEUED, NO_HA_RUNS, switchHa, type HaAnswer } from '../adopted/maintenance-mode.ts';
+import {
+  checkArming,
+  HA_IS_DISARMED,
+  HA_QUEUED,
+  NO_HA_RUNS,
+  switchHa,
+  type HaAnswer,
+} from '../adopted/maintenance-mode.ts';
 import { inspectNodes, NO_QUORUM_FOR_TREE, surveyCluster, unconnectedOf } from '../adopted/survey.ts';
 import { queued, SEEN, untilSeen } from '../adopted/until-seen.ts';
 import { waitUntilArmed } from './disarm.ts';
@@ -40,6 +47,7 @@ const askProxmoxHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer> =>
 
 export const pauseHa: Answers<'pauseHa'> = async ({ fleet }, clusterId, isDisarmed) => {
   const survey = await surveyCluster(fleet, clusterId);
+  if (!isDisarmed) checkArming(fleet.cluster(clusterId));
   const nodes = survey.nodes.filter(({ facts }) => isQuorateHost(facts.observation));
   const manager = findManager(nodes);
   if (manager === null) throw new Error(nodes.length === 0 ? NO_QUORUM_FOR_TREE : NO_HA_RUNS);
