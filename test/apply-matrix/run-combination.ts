@@ -7,6 +7,7 @@ import { AppSession, disarmsByDefault } from './app-session.ts';
 import { AvailabilityMonitor } from './availability-monitor.ts';
 import type { Combination } from './combinations.ts';
 import { findLeftovers, findRestarts, findViolations, type Outcome, type Report } from './invariant.ts';
+import { ManualPause } from './manual-pause.ts';
 import { findOutdatedStarts, findQuorumLosses, LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
 import { waitUntilClean } from './wait-until-clean.ts';
 import { chooseVictim, losePower } from './power-loss.ts';
@@ -37,6 +38,7 @@ interface Run {
   readonly scenario: Scenario;
   readonly app: AppSession;
   readonly monitor: AvailabilityMonitor;
+  readonly pause: ManualPause;
   /** The limit for an apply, and for the recovery after it. */
   readonly timeoutMs: number;
   readonly violations: string[];
@@ -132,7 +134,7 @@ async function checkRefusal(
 }
 
 async function applyEdit(run: Run): Promise<Outcome> {
-  const { app, combination, log, mayRestart, scenario, target, violations } = run;
+  const { app, combination, log, mayRestart, pause, scenario, target, violations } = run;
   const { fault, powerLoss } = combination;
   const isHarmful = scenario.deadPort !== null;
   const staysBroken = combination.state === 'broken-file' && target.breakFileScript !== undefined;
@@ -146,7 +148,7 @@ async function applyEdit(run: Run): Promise<Outcome> {
   const earlyVictim = powerLoss?.moment === 'new-file' ? await chooseVictim(run, powerLoss) : null;
   let operation: string;
   try {
-    const plan = await app.plan(scenario.edited);
+    const plan = await pause.pauseIfAsked(() => app.plan(scenario.edited));
     log(
       `plan: ${plan.method}${plan.ha === null ? '' : `, HA ${disarmsByDefault(plan) ? 'is disarmed' : 'stays armed'}`}`,
     );
@@ -159,6 +161,7 @@ async function applyEdit(run: Run): Promise<Outcome> {
     return refuse();
   }
   const isInstalled = await waitForNewFile(run, operation);
+  pause.resumeWhenAllowed(run.timeoutMs);
   if (isInstalled && earlyVictim !== null) {
     await rollBackWithoutNode(run, earlyVictim);
     await waitForCountdown(run, operation);
@@ -220,11 +223,12 @@ export async function runCombination(
   log('reached the starting state');
   const monitor = new AvailabilityMonitor(target, scenario.start.conf);
   const app = new AppSession(target);
+  const pause = new ManualPause(target, log);
   const violations: string[] = [];
   try {
     await app.connect();
     const timeoutMs = combination.state === 'token-30000' ? 480_000 : 240_000;
-    const run: Run = { target, combination, scenario, app, monitor, timeoutMs, violations, mayRestart: [], log };
+    const run: Run = { target, combination, scenario, app, monitor, pause, timeoutMs, violations, mayRestart: [], log };
     const outcome = await applyEdit(run);
     await checkInvariant(run, before, outcome);
     return { outcome, violations, availability: await monitor.evaluate() };
@@ -235,6 +239,7 @@ export async function runCombination(
       availability: await monitor.evaluate(),
     };
   } finally {
+    await pause.close();
     app.close();
   }
 }

@@ -29,12 +29,12 @@ export function readNumber(name: string, defaultValue: number): number {
   return text === '' ? defaultValue : Number(text);
 }
 
-function selectCombinations({ extraStates, name }: TargetDefinition): [string, AnyCombination[]] {
-  const only = process.env['APPLY_MATRIX_ONLY'] ?? '';
+function selectCombinations({ defaults = '', extraStates, name }: TargetDefinition): [string, AnyCombination[]] {
+  const hasSeed = (process.env['APPLY_MATRIX_SEED'] ?? '') !== '';
+  const only = process.env['APPLY_MATRIX_ONLY'] || (hasSeed ? '' : defaults);
   if (only === '' || only === 'membership' || only === 'knet') {
     const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
     const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
-    const hasSeed = (process.env['APPLY_MATRIX_SEED'] ?? '') !== '';
     const choose =
       only === 'knet' ? chooseMoves : only !== '' ? chooseMemberships : hasSeed ? chooseRun : chooseDefaultRun;
     return [hasSeed ? `seed ${seed}` : 'chosen by the commit', choose(seed, count, extraStates)];

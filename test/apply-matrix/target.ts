@@ -51,6 +51,8 @@ interface ResourceManager {
   /** Resolves to the name of the CRM master or the DC, or to '' when there is none. */
   findMaster(): Promise<string>;
   readHistory(): Promise<History>;
+  /** Present where the administrator pauses HA for a restart of Corosync. `resume` resolves to the refusal, or to null. */
+  readonly manualPause?: { pause(): Promise<void>; resume(): Promise<string | null> };
 }
 
 export interface Target {
@@ -91,7 +93,7 @@ export interface Target {
   close(): Promise<void>;
 }
 
-type TargetName = 'agent' | 'pcs' | 'proxmox';
+type TargetName = 'agent' | 'agent with HA' | 'pcs' | 'proxmox';
 
 /** The argument of `describeApplyMatrix` in suite.ts, which is all that a target's test file calls. */
 export interface TargetDefinition {
@@ -100,5 +102,7 @@ export interface TargetDefinition {
   readonly skip: string | false;
   /** The starting states that only this kind of cluster has. */
   readonly extraStates: readonly State[];
+  /** Combinations as in `APPLY_MATRIX_ONLY`. A run without a seed takes these, instead of a choice by the commit. */
+  readonly defaults?: string;
   open(hasSpare: boolean): Promise<Target>;
 }

@@ -64,43 +64,48 @@ async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], q
   return conf;
 }
 
+/** `lab`: four hosts with `COROSYNC_PACKAGES`, or five with a spare one. */
+export async function createAgentTarget(lab: HostLab): Promise<Target> {
+  const [hp1, hp2, hp3, qnetd, spare] = lab.hosts;
+  assert.ok(hp1 && hp2 && hp3 && qnetd);
+  const nodes = [hp1, hp2, hp3] as const;
+  return {
+    conf: await createCluster(lab, nodes, qnetd),
+    nodes: mapNodes(nodes, (host) => toTargetNode(lab, host)),
+    ...(spare !== undefined && {
+      spare: {
+        node: toTargetNode(lab, spare),
+        async reset() {
+          await spare.start();
+          await spare.run(RESET_SPARE);
+        },
+      },
+    }),
+    knownHostsFile: lab.knownHostsFile,
+    bundleDirectory: await presentAgent(),
+    qnetd: { host: qnetd.address, tls: 'on' },
+    sharedConf: SHARED_CONF,
+    factsScript: unitFacts(STACK),
+    readyFacts: ['ringmaster-pmxcfs runs=yes', 'corosync runs=yes'],
+    startScript: 'systemctl start corosync',
+    logsScript: unitLogs(STACK),
+    // The agent refuses a typo in /etc/pve, and replaces a local copy that has one within seconds.
+    breakFileScript: `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: \\n}\\n' > ${BROKEN_FILE}`,
+    async reset(start) {
+      await Promise.all(nodes.map((host) => host.run(installStart(start))));
+      await hp1.run('cp /etc/corosync/corosync.conf /root/start.conf');
+      await Promise.all(nodes.map((host) => host.run('systemctl start corosync ringmaster-pmxcfs')));
+      await hp1.run(WRITE_SHARED_CONF);
+      if (!start.hasQDevice) await hp1.run(LOWER_EXPECTED_VOTES);
+    },
+    close: () => lab.down(),
+  };
+}
+
 export async function openAgentTarget(hasSpare = false): Promise<Target> {
   const lab = await HostLab.up(hasSpare ? 5 : 4, COROSYNC_PACKAGES);
   try {
-    const [hp1, hp2, hp3, qnetd, spare] = lab.hosts;
-    assert.ok(hp1 && hp2 && hp3 && qnetd);
-    const nodes = [hp1, hp2, hp3] as const;
-    return {
-      conf: await createCluster(lab, nodes, qnetd),
-      nodes: mapNodes(nodes, (host) => toTargetNode(lab, host)),
-      ...(spare !== undefined && {
-        spare: {
-          node: toTargetNode(lab, spare),
-          async reset() {
-            await spare.start();
-            await spare.run(RESET_SPARE);
-          },
-        },
-      }),
-      knownHostsFile: lab.knownHostsFile,
-      bundleDirectory: await presentAgent(),
-      qnetd: { host: qnetd.address, tls: 'on' },
-      sharedConf: SHARED_CONF,
-      factsScript: unitFacts(STACK),
-      readyFacts: ['ringmaster-pmxcfs runs=yes', 'corosync runs=yes'],
-      startScript: 'systemctl start corosync',
-      logsScript: unitLogs(STACK),
-      // The agent refuses a typo in /etc/pve, and replaces a local copy that has one within seconds.
-      breakFileScript: `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: \\n}\\n' > ${BROKEN_FILE}`,
-      async reset(start) {
-        await Promise.all(nodes.map((host) => host.run(installStart(start))));
-        await hp1.run('cp /etc/corosync/corosync.conf /root/start.conf');
-        await Promise.all(nodes.map((host) => host.run('systemctl start corosync ringmaster-pmxcfs')));
-        await hp1.run(WRITE_SHARED_CONF);
-        if (!start.hasQDevice) await hp1.run(LOWER_EXPECTED_VOTES);
-      },
-      close: () => lab.down(),
-    };
+    return await createAgentTarget(lab);
   } catch (error) {
     await lab.down();
     throw error;

@@ -3,6 +3,7 @@ import type { TargetNode } from '../apply-matrix/target.ts';
 import type { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { PRIVATE_NETWORKS } from './lab/rack.ts';
+import type { PowerSwitch } from './power-switch.ts';
 
 export const toTargetNode = ({ identityFile }: HostLab, host: Host): TargetNode => ({
   name: host.name,
@@ -17,6 +18,22 @@ export const toTargetNode = ({ identityFile }: HostLab, host: Host): TargetNode 
   },
   powerOn: () => host.start(),
 });
+
+/** A node that has lost its power stays off when it is fenced. */
+export function toFencedNode(lab: HostLab, host: Host, power: PowerSwitch): TargetNode {
+  const node = toTargetNode(lab, host);
+  return {
+    ...node,
+    cutPower() {
+      power.withoutSupply.add(host);
+      return node.cutPower();
+    },
+    powerOn() {
+      power.withoutSupply.delete(host);
+      return node.powerOn();
+    },
+  };
+}
 
 export const mapNodes = (
   [first, second, third]: readonly [Host, Host, Host],

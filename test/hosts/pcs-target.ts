@@ -2,17 +2,17 @@
 import type { Reset } from '../apply-matrix/availability.ts';
 import type { Target, TargetNode } from '../apply-matrix/target.ts';
 import type { Host } from './lab/host.ts';
-import { mapNodes, setEnabled, toTargetNode, unitFacts, unitLogs } from './matrix-hosts.ts';
+import { mapNodes, setEnabled, toFencedNode, unitFacts, unitLogs } from './matrix-hosts.ts';
 import { PACEMAKER_FACTS, PACEMAKER_READY, type PcsCluster } from './pcs-cluster.ts';
 import { FIRST_CIB } from './pcs-setup.ts';
 import { LOG_RESOURCES } from './resource-log.ts';
 
 const STACK = 'corosync corosync-qdevice pacemaker';
 /** For an election, the fencing and the starts, on a busy machine. */
-const FAILOVER_MS = 30_000;
+export const FAILOVER_MS = 30_000;
 /** The default of RHEL 9. Without it, resources would also move whenever a node joins or returns. */
 const SET_STICKINESS = `pcs -f ${FIRST_CIB} resource defaults update resource-stickiness=1`;
-const FIND_DC = `timeout 10 crm_mon -1 --output-as=xml | sed -n 's/.*<current_dc .* name="\\([^"]*\\)".*/\\1/p'`;
+export const FIND_DC = `timeout 10 crm_mon -1 --output-as=xml | sed -n 's/.*<current_dc .* name="\\([^"]*\\)".*/\\1/p'`;
 
 export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promise<Target> {
   const { lab, nodes, power, qnetd } = cluster;
@@ -22,20 +22,7 @@ export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promis
   await Promise.all([...nodes, ...(hasSpare ? [cluster.spare] : [])].map((host) => host.run(LOG_RESOURCES)));
   const resets: Reset[] = [];
   power.onFence = ({ name }) => resets.push({ node: name, atMs: Date.now(), by: 'fence device' });
-  const toNode = (host: Host): TargetNode => {
-    const node = toTargetNode(lab, host);
-    return {
-      ...node,
-      cutPower() {
-        power.withoutSupply.add(host);
-        return node.cutPower();
-      },
-      powerOn() {
-        power.withoutSupply.delete(host);
-        return node.powerOn();
-      },
-    };
-  };
+  const toNode = (host: Host): TargetNode => toFencedNode(lab, host, power);
   return {
     nodes: mapNodes(nodes, toNode),
     ...(hasSpare && {
