@@ -14,9 +14,12 @@ import type { HostApp } from '../../../electron/host/app.ts';
 import { untilRunIn } from '../../node/rolling/run-in-app.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { appOn } from '../app-on-host.ts';
+import { assertEncrypted, listRunsSince, startMove } from '../knet-move.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { findsPacemaker, pacemakerHosts } from '../pacemaker-hosts.ts';
+import { findsPacemaker, PACEMAKER_AT_REST, pacemakerHosts } from '../pacemaker-hosts.ts';
+import { LOG_RESOURCES } from '../resource-log.ts';
+import { findDoubleStarts, findOutages } from '../run-log.ts';
 
 const DAEMON = process.env['RINGMASTER_TEST_COROSYNC'];
 const skip = whyNoHosts() || (DAEMON === undefined && 'RINGMASTER_TEST_COROSYNC names no daemon of Corosync 3.2');
@@ -35,6 +38,16 @@ cd repository
 { cat ../tree/DEBIAN/control; printf 'Filename: ./new.deb\nSize: %s\nSHA256: %s\n' $(wc -c < new.deb) $(sha256sum < new.deb | cut -c 1-64); } > Packages
 rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] copy:/srv/repository ./' > /etc/apt/sources.list
 apt-get update`;
+
+const dummy = (id: string): string => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">
+<operations><op id="${id}-monitor" name="monitor" interval="10s"/></operations>
+<meta_attributes id="${id}-meta"><nvpair id="${id}-stays" name="resource-stickiness" value="100"/></meta_attributes></primitive>`;
+
+/** `web` runs on both nodes. `app` runs on one, so Pacemaker stops it before it starts it on the other. */
+const ADD_SERVICES = `cibadmin --create --scope resources --xml-text '<resources>${dummy('app')}
+<clone id="web-clone">${dummy('web')}</clone></resources>'`;
+/** The limit for that move. A move that waited for a node to reboot or to rejoin would take longer. */
+const MOVE_MS = 5000;
 
 const RESTART = 'systemctl stop pacemaker corosync; systemctl reset-failed; systemctl start corosync pacemaker';
 
@@ -114,16 +127,34 @@ describe('the upgrade to Corosync 3.2', { skip }, () => {
     await expectIncident(sinceMs, /key or cipher.*Corosync 3\.2\.0, which encrypts by default/);
   });
 
-  test('the advice brings the node back, and with encryption the rolling update succeeds', async () => {
+  test('the advice brings the node back', async () => {
     await hp2.run(`dpkg -i /srv/old.deb; ${RESTART}`);
     const isWhole = (): boolean =>
       view().members.every(({ state }) => state === 'member') && !shown().includes('corosync-upgraded');
     assert.ok(await until(isWhole, 90_000, 250), shown());
-    await hp1.run(`echo ${await hp2.run('base64 -w 0 /etc/corosync/authkey')} | base64 -d > /etc/corosync/authkey`);
-    for (const host of lab.hosts)
-      await host.run(`sed -i 's/^  version: 2/&\\n  secauth: on/' /etc/corosync/corosync.conf`);
-    await hp1.run('corosync-cfgtool -R');
+    for (const host of lab.hosts) await host.run(LOG_RESOURCES);
+    await hp1.run(`${ADD_SERVICES} && ${PACEMAKER_AT_REST}`);
+  });
+
+  test('the guided change stops no service, also where 3.2 is installed but not running', async () => {
+    await hp2.run('dpkg -i /srv/repository/new.deb');
+    await reported('corosync-installed');
+    const fromMs = Date.now();
+    const plan = await startMove(app, id);
+    assert.deepEqual([plan.method, plan.createsAuthkey], ['reload', true]);
+    const duringTrial = await app.api.planRolling(id, UPDATE).then(({ isPossible }) => isPossible);
+    await app.api.confirmConf(id);
+    assert.equal(duringTrial, false, 'a rollback would leave an upgraded node outside');
+    await assertEncrypted(lab.hosts);
+    await hp1.run(PACEMAKER_AT_REST);
+    assert.deepEqual(await listRunsSince(lab, fromMs), ['app unchanged', 'web unchanged', 'web unchanged']);
+    assert.ok(await until(() => !shown().includes('"corosync-installed"'), 60_000, 250), shown());
+    await hp2.run('dpkg -i /srv/old.deb');
+  });
+
+  test('a rolling update brings one node after another to 3.2, while a service keeps running', async () => {
     assert.ok(await until(async () => (await app.api.planRolling(id, UPDATE)).isPossible, 90_000, 3000), shown());
+    const fromMs = Date.now();
     assert.ok((await app.api.beginRolling(id, UPDATE)).isPossible);
     const { nodes } = await untilRunIn(app, 'the end', ({ outcome }) => outcome !== null);
     assert.deepEqual(
@@ -131,6 +162,22 @@ describe('the upgrade to Corosync 3.2', { skip }, () => {
       ['done', 'done'],
     );
     for (const host of lab.hosts)
-      assert.match(await host.run('corosync -v; corosync-quorumtool -s'), /'3\.2\.0'[^]*Nodes: +2/);
+      assert.match(await host.run('/proc/$(pidof corosync)/exe -v; corosync-quorumtool -s'), /'3\.2\.0'[^]*Nodes: +2/);
+    await assertEncrypted(lab.hosts);
+
+    const runs = (await lab.readRuns()).filter(
+      ({ endMs, id: name }) => name !== 'dummy' && (endMs ?? Infinity) > fromMs,
+    );
+    const listOutages = (name: string): number[] =>
+      findOutages(runs, name, fromMs, Date.now()).map(({ endMs, startMs }) => endMs - startMs);
+    console.log(`the service on one node was down for ${listOutages('app').join(' ms, ')} ms`);
+    assert.deepEqual(listOutages('web'), []);
+    // Each of the two nodes hands it over at most twice: when it is drained, and when the other one has returned.
+    assert.ok(listOutages('app').length <= 4 && Math.max(...listOutages('app')) < MOVE_MS);
+    assert.deepEqual(findDoubleStarts(runs.filter(({ id: name }) => name === 'app')), []);
+    assert.deepEqual(
+      runs.filter(({ wasKilled }) => wasKilled),
+      [],
+    );
   });
 });
