@@ -177,7 +177,9 @@ export class Host {
         ...this.#rack.cgroups,
       ]),
     );
-    const machine = spawn(program, args, { stdio: 'ignore', env: { PATH: SYSTEM_PATH } });
+    // systemd 258 and later need cgroups version 2, also where this machine has version 1.
+    const hierarchy = this.debian === 'testing' && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' };
+    const machine = spawn(program, args, { stdio: 'ignore', env: { PATH: SYSTEM_PATH, ...hierarchy } });
     // Lets the test process end without switching the host off.
     machine.unref();
     this.#machine = machine;
