@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { ArrowLeft, BookOpen, X } from '@lucide/vue';
 import { computed, onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
+import { redirectMergedPage } from '../../agent/cli/manual/links.ts';
 import { helpOpen, helpWantsFocus, manualAt, showAbout, showManual, showShortcuts } from '../routing/overlays.ts';
 import { route } from '../routing/route.ts';
 import { labelScreen } from '../routing/screens.ts';
@@ -35,7 +36,9 @@ const product = computed((): Product | null => {
 const results = computed(() =>
   query.value.trim() === '' ? null : searchManual(passages.value, query.value, product.value),
 );
-const place = computed(() => manualAt.value && { ...manualAt.value, page: manualAt.value.page ?? CONTENTS });
+const place = computed(
+  () => manualAt.value && redirectMergedPage({ ...manualAt.value, page: manualAt.value.page ?? CONTENTS }),
+);
 watch(manualAt, () => (query.value = ''));
 
 let opener: Element | null = null;

@@ -9,6 +9,7 @@ import { Command } from 'commander';
 import { fullName } from '../../../agent/cli/manual/add-help.ts';
 import { commandsOf, withGenerated } from '../../../agent/cli/manual/generated.ts';
 import { helpTexts } from '../../../agent/cli/manual/help-texts.ts';
+import { redirectMergedPage } from '../../../agent/cli/manual/links.ts';
 import { manPage } from '../../../agent/cli/manual/man-page.ts';
 import { allSections, Manual, MANUAL_FOLDER, readSources } from '../../../agent/cli/manual/manual.ts';
 import { readPage } from '../../../agent/cli/manual/sections.ts';
@@ -92,6 +93,18 @@ describe('the manual', () => {
     assert.deepEqual(listed.sort(), [...sources.keys()]);
   });
 
+  test('still has the addresses of the pages that were merged', () => {
+    for (const [page, anchor, title] of [
+      ['troubleshooting.md', '', 'Troubleshooting and recovery'],
+      ['automation.md', '', 'Automation with the Ringmaster agent'],
+      ['automation.md', 'task-log', 'Task log'],
+      ['membership.md', '', 'Membership changes on Proxmox VE and Pacemaker'],
+      ['membership.md', 'separating-a-node', 'Separating a node'],
+      ['recovery.md', 'a-rebuilt-node', 'A rebuilt node'],
+    ] as const)
+      assert.equal(manual.find(redirectMergedPage({ page, anchor }))?.title, title);
+  });
+
   test('shows each generated picture in the guide whose steps it follows, and has no other pictures', () => {
     const pictures = Object.keys(GUIDES).map((name) => `pictures/${name}.webp`);
     assert.deepEqual(globSync('pictures/*', { cwd: MANUAL_FOLDER }).sort(), pictures.toSorted());
@@ -124,7 +137,7 @@ describe('the manual', () => {
   test('is on the servers, except the pages about the app itself', () =>
     assert.deepEqual(
       [...sources.keys()].filter((page) => !page.startsWith('guides/') && manual.programsWith(page).length === 0),
-      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md', 'scripts.md'],
+      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
     ));
 
   test('gives --help its examples, notes and exit codes, also those of another page', () => {
@@ -160,6 +173,11 @@ describe('manual pages', () => {
       '.SH EXIT CODES',
     ])
       assert.ok(page.includes(part), part);
+    for (const name of ['pvecm', 'pvesh', 'pvesm']) {
+      const text = files[`share/man/man1/${name}.1`] ?? '';
+      assert.match(text, /^\.SH AUTOMATION WITH THE RINGMASTER AGENT$[^]*^\.SS "Concurrent commands"$/m, name);
+      assert.doesNotMatch(text, /upssched/, name);
+    }
     assert.match(files['share/man/man8/pmxcfs.8'] ?? '', /\.SH THE CLUSTER FILE SYSTEM/);
   });
 

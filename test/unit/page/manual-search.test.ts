@@ -73,7 +73,7 @@ const SYMPTOMS: readonly (readonly [Product, string, string])[] = [
 /** Titles of public posts in the Proxmox forum, the ClusterLabs lists and GitHub issues. The expected pages are model-labelled. */
 const POST_TITLES: readonly (readonly [Product | null, string, string])[] = [
   ['proxmox', 'Restore one cluster node', 'recovery.md#a-rebuilt-node'],
-  ['proxmox', 'nsscrypto : Incorrect packet size', 'troubleshooting.md#'],
+  ['proxmox', 'nsscrypto : Incorrect packet size', 'recovery.md#'],
   ['proxmox', 'cluster node stuck in ui', 'guides/replace-node.md#'],
   [null, 'Favor one node during stonith?', 'guides/split-brain.md#prevent-the-next-split-brain'],
   [null, 'Network redundancy between qnetd and qdevice - possible?', 'guides/add-qdevice.md#before-you-begin'],
