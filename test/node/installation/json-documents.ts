@@ -16,6 +16,9 @@ const COMMANDS = [
   'link status',
   'qdevice status',
   'removed',
+  'set-aside list',
+  'rolling status',
+  'metrics status',
   'expected 1 --dry-run',
   'expected 1',
   'history',
@@ -34,6 +37,7 @@ const COMMANDS = [
   'rename-cluster other --dry-run',
   'keygen KEY',
   'rekey',
+  'log',
 ] as const;
 
 export function listDocuments(node: StoredNode): Record<string, ListedDocument> {

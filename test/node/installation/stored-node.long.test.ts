@@ -80,11 +80,18 @@ test('a node of release ca6ff8d6 has its applies, its file history and its tasks
   }
 });
 
-test('every command still prints the fields that the first release printed with --json', async () => {
+test('every command still prints the fields that 0.5.0 printed with --json', async () => {
   const node = new StoredNode();
   try {
     await node.start();
-    assert.deepEqual(brokenPromises(promised, listDocuments(node)), []);
+    // The file's only note, transport-not-knet, is now a warning. The release notes have the upgrade step.
+    const noteFields = Object.keys(promised['conf check FILE']?.fields ?? {}).filter((path) =>
+      path.startsWith('notes[]'),
+    );
+    assert.deepEqual(
+      brokenPromises(promised, listDocuments(node)),
+      noteFields.map((path) => `"pvecm conf check FILE --json" no longer prints ${path}.`),
+    );
   } finally {
     await node.remove();
   }

@@ -1,5 +1,6 @@
-/** Lists the commands of a commander program, with their arguments, options and exit codes. */
+/** Lists the commands, arguments, options, exit codes and finding IDs on which scripts rely. */
 import type { Command } from 'commander';
+import type { Fault } from '../../../agent/core/health/faults/fault.ts';
 
 interface ListedOption {
   readonly flags: string;
@@ -16,7 +17,24 @@ interface ListedCommand {
 
 export type CommandList = Readonly<Record<string, ListedCommand>>;
 
-export function listCommands(command: Command, parents = ''): CommandList {
+/** The content of test/fixtures/formats/commands.json. */
+export interface PromisedCommands {
+  readonly programs: CommandList;
+  /** The scripts of package.json. */
+  readonly scripts: readonly string[];
+  /** The options of `npm start`. */
+  readonly start: readonly string[];
+  /** The JSON field `id` of each finding, by its field `fault`. */
+  readonly findings: Readonly<Record<string, string>>;
+}
+
+export const listFindingIds = (faults: readonly Fault[]): PromisedCommands['findings'] =>
+  Object.fromEntries(faults.map(({ id, releasedId }) => [id, releasedId ?? id]));
+
+export const listPrograms = (programs: readonly Command[]): CommandList =>
+  Object.fromEntries(programs.flatMap((program) => Object.entries(listCommands(program))));
+
+function listCommands(command: Command, parents = ''): CommandList {
   const name = `${parents}${command.name()}`;
   const below = command.commands.map((one) => listCommands(one, `${name} `));
   return Object.assign({ [name]: listed(command) }, ...below) as CommandList;
@@ -44,6 +62,9 @@ function exitCodesOf(command: Command): string[] {
   command.configureOutput({ writeOut: (text) => void (help += text) });
   command.outputHelp();
   command.configureOutput({ ...(writeOut !== undefined && { writeOut }) });
+  // The app's commands name their codes in one line, and the agent's in a table.
+  const [, line] = /^Exit codes: (.*)/m.exec(help) ?? [];
+  if (line !== undefined) return line.match(/(?<=^|, )\d+(?= )/g) ?? [];
   const [, section = ''] = /^Exit codes:\n((?: .*\n)*)/m.exec(help) ?? [];
   return [...section.matchAll(/^ {2}(\d+) /gm)].map(([, code = '']) => code);
 }

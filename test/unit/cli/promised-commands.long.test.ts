@@ -1,27 +1,27 @@
 /**
- * Tests that scripts of administrators go on working: each command, argument, option and exit code of the first release must
- * still exist. The list was made from that release, and may only grow.
+ * Tests that scripts which follow the manual of 0.5.0 keep working: each command, argument, option, exit code and finding ID of that
+ * release must still exist. record-promise.ts writes the list.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { openContext } from '../../../agent/cli/pvecm-context.ts';
-import { pvecmProgram } from '../../../agent/cli/pvecm.ts';
-import { pmxcfsProgram } from '../../../agent/cli/file-system/pmxcfs-program.ts';
-import { nodeLayout } from '../../../agent/os/layout.ts';
-import { brokenCommands, listCommands, type CommandList } from './command-lists.ts';
+import { allPrograms } from '../../../agent/cli/manual/programs.ts';
+import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
+import { createProgram } from '../../../electron/command/program.ts';
+import {
+  brokenCommands,
+  listFindingIds,
+  listPrograms,
+  type CommandList,
+  type PromisedCommands,
+} from './command-lists.ts';
 
 const project = join(import.meta.dirname, '../../..');
 const json = (path: string): unknown => JSON.parse(readFileSync(join(project, path), 'utf8'));
 
-const promised = json('test/fixtures/formats/commands.json') as {
-  readonly programs: CommandList;
-  readonly scripts: readonly string[];
-  readonly start: readonly string[];
-  readonly lab: { readonly commands: readonly string[]; readonly options: readonly string[] };
-};
+const promised = json('test/fixtures/formats/commands.json') as PromisedCommands;
 
 function missingIn(program: string, names: readonly string[]): string[] {
   const { status, stdout } = spawnSync(process.execPath, [join(project, program), '--help'], { encoding: 'utf8' });
@@ -30,17 +30,10 @@ function missingIn(program: string, names: readonly string[]): string[] {
   return names.filter((name) => !words.has(name));
 }
 
-test('pvecm and pmxcfs', async () => {
-  const context = openContext(nodeLayout(), new AbortController().signal);
-  const unused = (): never => assert.fail('no command runs');
-  const pmxcfs = pmxcfsProgram({ serve: unused, check: unused, restore: unused }, unused);
-  const present = { ...listCommands(pvecmProgram(context)), ...listCommands(pmxcfs) };
-  await context.close();
-  assert.deepEqual(brokenCommands(promised.programs, present), [
-    // Any other file is still checked as corosync3 (cli-pvecm-conf.long.test.ts).
-    'pvecm conf check: without --dialect it was "corosync3", and now it is not.',
-  ]);
-});
+test('the commands of the agent and of the app', () =>
+  assert.deepEqual(brokenCommands(promised.programs, listPrograms([...allPrograms(), createProgram()])), []));
+
+test('each finding keeps its IDs', () => assert.partialDeepStrictEqual(listFindingIds(CATALOGUE), promised.findings));
 
 describe('npm', () => {
   test('scripts', () => {
@@ -51,10 +44,6 @@ describe('npm', () => {
     );
   });
   test('start', () => assert.deepEqual(missingIn('build/start.ts', promised.start), []));
-  test('run lab', () => {
-    const { commands, options } = promised.lab;
-    assert.deepEqual(missingIn('electron/lab/command.ts', [...commands, ...options]), []);
-  });
 });
 
 test('a missing or changed command is named', () => {
