@@ -6,10 +6,12 @@ import type * as fromMarkdown from './help-texts.ts';
 /** build/agent-program.ts puts the finished texts here as JSON, so that the agent contains no Markdown library. */
 declare const RINGMASTER_HELP_TEXTS: string | undefined;
 
+let texts: fromMarkdown.HelpTexts | undefined;
+
 export function addManualHelp(program: Command): void {
   useCompactLayout(program);
   program.addHelpText('after', `\nRun "${program.name()} --version" to show the agent version.`);
-  program.addHelpText('afterAll', ({ command }) => helpTexts()[fullName(command)] ?? '');
+  program.addHelpText('afterAll', ({ command }) => (texts ??= helpTexts())[fullName(command)] ?? '');
 }
 
 /** Commander does not wrap descriptions at all when long terms leave them fewer than 40 columns. */
