@@ -70,6 +70,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'drafts/EarlierDraft': ['draft', 'Configuration'],
   'files/ConflictDialog': ['/etc/pve', 'Files'],
   'files/DeleteDialog': ['delete file', 'Files'],
+  'files/FileEditor': ['/etc/pve', 'Files'],
   'files/SetAsideDialog': ['/etc/pve', 'Files'],
   'files/UploadDialog': ['upload', 'Upload files…'],
   'firewall/ApplyFirewall': ['apply firewall', 'Firewall'],
