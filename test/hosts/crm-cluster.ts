@@ -18,11 +18,15 @@ import { PACEMAKER_AT_REST } from './pacemaker-hosts.ts';
 import { PREPARE } from './pcs-cluster.ts';
 import { PowerSwitch } from './power-switch.ts';
 
-/** `crm cluster remove` edits the file of the csync2 package even where csync2 is not in use. */
+/**
+ * `crm cluster remove` edits the file of the csync2 package even where csync2 is not in use. In Debian testing, the SSH server no
+ * longer brings the client.
+ */
 const PACKAGES = [
   'crmsh',
   'cpio',
   'csync2',
+  'openssh-client',
   'pacemaker',
   'pacemaker-cli-utils',
   'pacemaker-resource-agents',
