@@ -67,7 +67,7 @@ function describeSwitchingOff(cib: ClusterProperties | undefined): string {
       ? [`${describeProperty(cib, property)} to ${value}`]
       : namesToSet(cib, property).map((name) => `${name}=${value}`);
   const properties = [...assign('enabled', 'false'), ...assign('watchdog-timeout', '0')].join(' and ');
-  return `To make this change anyway, disable sbd first: set ${properties} in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.`;
+  return `To make this change anyway, disable sbd first: set ${properties} in Pacemaker, then run "systemctl disable sbd" on every node. Stop and start Corosync and Pacemaker on one node at a time, because "systemctl restart" would restart sbd too.`;
 }
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
