@@ -22,7 +22,9 @@ start_rollback_timer() {
     "$timer_init" start
   fi
 }
-rollback_timer_runs() { kill -0 "$(cat "$timer_pid" 2>/dev/null || echo none)" 2>/dev/null; }
+
+# When /bin/sh is bash 5.3, kill succeeds for an argument that is no number.
+rollback_timer_runs() { { recorded_pid=$(cat "$timer_pid") && [ "$recorded_pid" -gt 0 ] && kill -0 "$recorded_pid"; } 2>/dev/null; }
 
 rollback_timer_is_down() {
   ! rollback_timer_runs || grep -qs '^State:[[:space:]]*[TtZ]' "/proc/$(cat "$timer_pid")/status"

@@ -58,7 +58,8 @@ export function choosePrograms(release: Release, hasShortHaRounds = false): Prog
   }
   const find = (name: string): string => {
     const path = join(resolve(directory), name);
-    if (!existsSync(path)) throw new Error(`${VARIABLE} is set, but ${path} does not exist. See test/hosts/proxmox/README.md.`);
+    if (!existsSync(path))
+      throw new Error(`${VARIABLE} is set, but ${path} does not exist. See test/hosts/proxmox/README.md.`);
     return path;
   };
   const readLines = (name: string): string[] => readFileSync(find(name), 'utf8').split('\n').filter(Boolean);

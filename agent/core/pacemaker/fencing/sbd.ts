@@ -11,8 +11,12 @@ export const SBD_FILE = '/etc/default/sbd';
 /** Debian's place, and that of Red Hat and SUSE. */
 export const SBD_FILES = [SBD_FILE, '/etc/sysconfig/sbd'] as const;
 
-/** Prints what `readSbd` reads. It neither runs sbd nor opens the watchdog, because opening arms it. */
-export const SBD_SHELL = `if pidof sbd >/dev/null 2>&1 || kill -0 "$(tr -d ' ' 2>/dev/null < /run/sbd.pid)" 2>/dev/null; then echo sbd-runs; fi
+/**
+ * Prints what `readSbd` reads. It neither runs sbd nor opens the watchdog, because opening arms it. When /bin/sh is bash 5.3, kill
+ * succeeds for an argument that is no number.
+ */
+export const SBD_SHELL = `sbd_pid=$(tr -d ' ' 2>/dev/null < /run/sbd.pid) || :
+if pidof sbd >/dev/null 2>&1 || { [ "$sbd_pid" -gt 0 ] && kill -0 "$sbd_pid"; } 2>/dev/null; then echo sbd-runs; fi
 if [ -L /etc/systemd/system/corosync.service.requires/sbd.service ]; then echo sbd-enabled; fi
 for file in ${SBD_FILES.join(' ')}; do
   [ -f "$file" ] || continue
