@@ -32,6 +32,8 @@ export interface Stack {
   readSbdStart(): Promise<PreflightFacts['sbdStart']>;
   /** This node is Pacemaker's DC, and Pacemaker still runs on another node. False when that is unknown. */
   isDcOfOthers(): Promise<boolean>;
+  /** Pacemaker's controller on this node has joined a DC, which has nothing left to do. */
+  hasIdleDc(): Promise<boolean>;
   readHa(): Promise<HaAnswer>;
   /** Corosync's log since this time of the wall clock. */
   readLog(sinceMs: number): Promise<string>;

@@ -17,6 +17,16 @@ const DC_OF_OTHERS = String.raw`id=$(crm_node --cluster-id) &&
 cibadmin --query --no-children --xpath "/cib[@dc-uuid='$id']" >/dev/null &&
 corosync-cpgtool | awk -v id="$id" '/^[^ \t]/ { inside = /^crmd/; next } inside && $2 != id { found = 1 } END { exit !found }'`;
 
+const HAS_IDLE_DC = `id=$(crm_node --cluster-id) &&
+cibadmin --query --no-children --xpath "//node_state[@id='$id'][@join='member']" >/dev/null &&
+dc=$(crmadmin --dc_lookup) && crmadmin --status "\${dc##* }" 2>&1 | grep -q S_IDLE`;
+
+const succeeds = (script: string): Promise<boolean> =>
+  runProgram('sh', ['-c', script], { timeoutMs: DC_MS }).then(
+    () => true,
+    () => false,
+  );
+
 export function openStack(layout: NodeLayout, services: Services, kind: () => EngineKind): Stack {
   const isCorosync = (): boolean => kind() === 'corosync';
   return {
@@ -24,11 +34,8 @@ export function openStack(layout: NodeLayout, services: Services, kind: () => En
     list: async () => (isCorosync() ? listClusterServices(layout, services).catch(() => []) : []),
     runsDlm: async () => isCorosync() && runsDlm(),
     readSbdStart: async () => (isCorosync() ? readSbdStart() : undefined),
-    isDcOfOthers: () =>
-      runProgram('sh', ['-c', DC_OF_OTHERS], { timeoutMs: DC_MS }).then(
-        () => true,
-        () => false,
-      ),
+    isDcOfOthers: () => succeeds(DC_OF_OTHERS),
+    hasIdleDc: () => succeeds(HAS_IDLE_DC),
     readHa: () => readHa({ engine: kind() }),
     readLog: (sinceMs) => {
       const options = { timeoutMs: LOG_MS, env: { RINGMASTER_ROOT: layout.root } };

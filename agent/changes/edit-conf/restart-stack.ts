@@ -11,10 +11,18 @@ type Ports = Pick<ConfPartPorts, 'clock' | 'engine' | 'log' | 'monotonic' | 'sta
 
 /** Pacemaker stops within seconds, because it manages no resources during a restart. The DC needs the rest of the stage. */
 const OTHERS_STOP_MS = 15_000;
+/** A Pacemaker that has just started waits 20 s for a DC (dc-deadtime). */
+const IDLE_DC_MS = 30_000;
 const POLL_MS = 500;
 
 const isRunning = async ({ stack }: Ports, service: string): Promise<boolean> =>
   (await stack?.list())?.some(({ name, running }) => name === service && running) === true;
+
+/** The DC hangs if a node stops during the first election, or during the probes that follow. */
+async function waitForIdleDc({ clock, monotonic, stack }: Ports): Promise<void> {
+  const end = monotonic() + IDLE_DC_MS;
+  while (monotonic() < end && (await stack?.hasIdleDc()) === false) await clock.sleep(POLL_MS);
+}
 
 /** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
 async function waitForOtherStops({ clock, monotonic, stack }: Ports): Promise<void> {
@@ -25,6 +33,7 @@ async function waitForOtherStops({ clock, monotonic, stack }: Ports): Promise<vo
 /** The trial notes it first, so that Pacemaker starts again even if this process ends. */
 export async function stopPacemaker(ports: Ports, trial: ConfTrial): Promise<void> {
   if (!(await isRunning(ports, 'pacemaker'))) return;
+  await waitForIdleDc(ports);
   if (trial.present?.change.method === 'whole-restart') await waitForOtherStops(ports);
   trial.note({ stoppedPacemaker: true });
   await ports.stack?.stop('pacemaker');

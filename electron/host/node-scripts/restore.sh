@@ -153,12 +153,19 @@ stop_for_restart() {
 restart_together() {
   can_start_again || return
   if ran_before pacemaker; then
+    wait_for_idle_dc
     stop_by=$(( $(now) + 300 ))
     ! is_dc || wait_for_pacemaker_stops 1
     ! stop_service pacemaker || wait_for_pacemaker_stops 0
   fi
   stop_for_restart
   sleep "$skew"
+}
+
+# A Pacemaker that has just started waits 20 s for a DC (dc-deadtime), and then probes its resources. A stop during either hangs the DC.
+wait_for_idle_dc() {
+  idle_by=$(( $(now) + 120 ))
+  while is_running pacemaker && ! has_idle_dc && [ "$(now)" -lt "$idle_by" ]; do sleep 1; done
 }
 
 # wait_for_pacemaker_stops COUNT: until Pacemaker runs on at most so many nodes.

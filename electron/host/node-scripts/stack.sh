@@ -153,6 +153,11 @@ has_joined_pacemaker() {
     limited 5 cibadmin --query --no-children --xpath "//node_state[@uname='$name'][@join='member']" >/dev/null 2>&1
 }
 
+has_idle_dc() {
+  has_joined_pacemaker && dc=$(limited 5 crmadmin --dc_lookup 2>/dev/null) &&
+    limited 5 crmadmin --status "${dc##* }" 2>&1 | grep -q S_IDLE
+}
+
 has_qdevice_vote() { limited 5 corosync-quorumtool -s -i 2>/dev/null | grep -q ' A,V,.*(local)'; }
 
 # The members have quorum by their own votes, or there is no quorum to lose. Fails while Corosync does not respond.

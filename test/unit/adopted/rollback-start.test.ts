@@ -38,6 +38,7 @@ start_service() {
 }
 ${['durable', 'check_file', 'has_systemd', 'leave_no_trace', 'logger', 'traces_may_go', 'arm_ha'].map((name) => `${name}() { :; }`).join('\n')}
 is_dc() { false; }
+has_idle_dc() { :; }
 sbd_start_delay() { echo 0; }`;
 
 interface Situation {
@@ -173,6 +174,13 @@ test('the DC stops Pacemaker after the other nodes', () => {
   const firstStop = (isDc: boolean): string | undefined =>
     rollBack({ files, settings: `others_stop_at=7; is_dc() { ${isDc}; }` }).events[0];
   assert.deepEqual([firstStop(false), firstStop(true)], ['stop pacemaker at 0', 'stop pacemaker at 7']);
+});
+
+test('a Pacemaker that has just started is stopped only when its DC is idle, or has had two minutes for that', () => {
+  const files = { stack: 'corosync\npacemaker\n', pacemaker: '' };
+  const firstStop = (idleAt: number): string | undefined =>
+    rollBack({ files, settings: `has_idle_dc() { [ "$(now)" -ge ${idleAt} ]; }` }).events[0];
+  assert.deepEqual([firstStop(21), firstStop(9999)], ['stop pacemaker at 21', 'stop pacemaker at 120']);
 });
 
 test('the QDevice client is not stopped while quorum depends on its vote, or while that is unknown', () => {

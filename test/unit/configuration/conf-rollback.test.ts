@@ -24,11 +24,14 @@ interface Situation {
   readonly cannotStart?: readonly string[];
   /** This node is the DC, and Pacemaker runs on another node until this second. */
   readonly othersStopAtS?: number;
+  /** Pacemaker has just started, and has an idle DC from this second on. */
+  readonly idleAtS?: number;
 }
 
 /** Returns what the node did to its disk and its services. */
 async function rollBack({
   cannotStart = [],
+  idleAtS = 0,
   method,
   othersStopAtS = 0,
   reloadError,
@@ -55,7 +58,9 @@ async function rollBack({
     stack: {
       list: async () => ['pacemaker', 'corosync-qdevice'].map((name) => ({ name, running: true })),
       isDcOfOthers: async () => now < othersStopAtS * 1000,
-      stop: async (name: string) => steps.push(`stop ${name}${othersStopAtS > 0 ? ` at ${now / 1000} s` : ''}`),
+      hasIdleDc: async () => now >= idleAtS * 1000,
+      stop: async (name: string) =>
+        steps.push(`stop ${name}${othersStopAtS + idleAtS > 0 ? ` at ${now / 1000} s` : ''}`),
       start: async (name: string) => steps.push(`start ${name}`),
     },
     engine: {
@@ -90,6 +95,11 @@ test('in a restart of all nodes the DC stops Pacemaker last, but does not wait f
   assert.equal(await stopOf({ method: 'whole-restart', othersStopAtS: 4 }), 'stop pacemaker at 4 s');
   assert.equal(await stopOf({ method: 'whole-restart', othersStopAtS: Infinity }), 'stop pacemaker at 15 s');
   assert.equal(await stopOf({ method: 'rolling-restart', othersStopAtS: 4 }), 'stop pacemaker at 0 s');
+});
+
+test('a Pacemaker that has just started is stopped when its DC is idle, or has had the time for that', async () => {
+  assert.equal((await rollBack({ method: 'whole-restart', idleAtS: 21 }))[1], 'stop pacemaker at 21 s');
+  assert.equal((await rollBack({ method: 'rolling-restart', idleAtS: Infinity }))[1], 'stop pacemaker at 30 s');
 });
 
 test('the rollback of a reload restarts no working engine, and outwaits a long token timeout', async () => {

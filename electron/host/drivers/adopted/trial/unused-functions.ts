@@ -50,7 +50,12 @@ function listStubs(needs: TrialNeeds): Trimming['stubs'] {
     ...(!needs.raisesTimers && { restore_timers: ':' }),
     ...(!needs.createsAuthkey && { put_back_key: ':' }),
     ...(!needs.changesQDevice && { restart_qdevice: ':' }),
-    ...(!needs.mayRunPacemaker && { pacemaker_nodes: ':', is_dc: 'false', has_joined_pacemaker: 'false' }),
+    ...(!needs.mayRunPacemaker && {
+      pacemaker_nodes: ':',
+      is_dc: 'false',
+      has_joined_pacemaker: 'false',
+      has_idle_dc: 'false',
+    }),
     ...(!needs.mayRunSbd && { sbd_start_delay: 'echo 0' }),
   };
 }
