@@ -162,12 +162,6 @@ restart_together() {
   sleep "$skew"
 }
 
-# A Pacemaker that has just started waits 20 s for a DC (dc-deadtime), and then probes its resources. A stop during either hangs the DC.
-wait_for_idle_dc() {
-  idle_by=$(( $(now) + 120 ))
-  while is_running pacemaker && ! has_idle_dc && [ "$(now)" -lt "$idle_by" ]; do sleep 1; done
-}
-
 # wait_for_pacemaker_stops COUNT: until Pacemaker runs on at most so many nodes.
 wait_for_pacemaker_stops() {
   log 'Waiting for Pacemaker to stop on the other nodes.'

@@ -158,6 +158,12 @@ has_idle_dc() {
     limited 5 crmadmin --status "${dc##* }" 2>&1 | grep -q S_IDLE
 }
 
+# A Pacemaker that has just started waits 20 s for a DC (dc-deadtime), and then probes its resources. A stop during either hangs the DC.
+wait_for_idle_dc() {
+  idle_by=$(( $(now) + 120 ))
+  while is_running pacemaker && ! has_idle_dc && [ "$(now)" -lt "$idle_by" ]; do sleep 1; done
+}
+
 has_qdevice_vote() { limited 5 corosync-quorumtool -s -i 2>/dev/null | grep -q ' A,V,.*(local)'; }
 
 # The members have quorum by their own votes, or there is no quorum to lose. Fails while Corosync does not respond.

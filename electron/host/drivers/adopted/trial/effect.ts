@@ -76,6 +76,15 @@ async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
   // Pacemaker would fence the nodes that it does not see.
   await until(effectMs(trial), () => findMissingMember(trial));
   await onAll(nodes, (node) => startPacemaker(trial, node, say));
+  await waitForIdleDc(trial, say);
+}
+
+/** Until Pacemaker has a DC and has probed its resources, it reports all nodes as offline, and Keep would be refused. */
+async function waitForIdleDc({ nodes }: RunningTrial, say: Say): Promise<void> {
+  const running = nodes.filter(({ facts }) => runsPacemaker(facts.observation));
+  if (running.length > 0) say('waiting for Pacemaker to elect a DC');
+  const script = `${STACK_SHELL}\nwait_for_idle_dc`;
+  await runReading(() => onAll(running, ({ host }) => host.shell(script, PACEMAKER_MS + ASK_MS)));
 }
 
 /** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
