@@ -188,10 +188,10 @@ printf '[Service]\\nExecStartPre=/bin/false\\nRestart=no\\n' > ${BREAK_PACEMAKER
     assert.equal(await readClusterState(), byApp.joined);
     await hp1.run('crm cluster remove -y -c hp3');
     assert.equal(await readClusterState(), byApp.removed);
-    // crmsh leaves a corosync.conf on hp3 that does not list it. That must not make hp3 pass for a stopped member.
-    await hp3.run('grep -q "name: hp1" /etc/corosync/corosync.conf');
+    // crmsh 5.0 leaves a corosync.conf on hp3 that does not list it, and 5.1 deletes it. Neither makes hp3 a stopped member.
+    await hp3.run(`${hp3.debian === 'testing' ? '! test -e' : 'grep -q "name: hp1"'} /etc/corosync/corosync.conf`);
     assert.equal((await app.api.planRemoval(id, [2]))?.procedure?.tool, 'crm');
-    await hp3.run('rm /etc/corosync/corosync.conf; systemctl disable --quiet pacemaker');
+    await hp3.run('rm -f /etc/corosync/corosync.conf; systemctl disable --quiet pacemaker');
     assert.equal(await hp3.run(LEFT_BEHIND), byApp.leftBehind);
   });
 

@@ -42,7 +42,7 @@ export const SUPPORTED_SOFTWARE: readonly Software[] = [
   },
   { name: 'Pacemaker', tested: ['2.1', '3.0'], untested: '2.0', readVersion: withPacemaker('pacemaker') },
   { name: 'pcs', tested: ['0.11', '0.12'], untested: '0.10', readVersion: withPacemaker('pcs') },
-  { name: 'crmsh', tested: ['5.0'], untested: '4, 5.1', readVersion: withPacemaker('crmsh') },
+  { name: 'crmsh', tested: ['5.0', '5.1'], untested: '4', readVersion: withPacemaker('crmsh') },
 ];
 
 /** Only major and minor numbers are compared, because distributions ship patch releases all the time. */
