@@ -199,7 +199,9 @@ test('a letter adds a part only with Shift, and Delete needs a part', () => {
 
 test('any sequence of gestures keeps comments, indentation and line endings, and a connected cluster stays valid', () => {
   const files = [THREE, fileOf('fd00::1', 'fd00::2'), fileOf('db1 db1-hb', 'db2 db2-hb', 'db3 db3-hb')];
-  const listComments = (text: string): string[] => text.match(/#.*/g) ?? [];
+  const removalMark = /# The node \S+ was removed here\./g;
+  const listComments = (text: string): string[] => text.replaceAll(removalMark, '').match(/#.*/g) ?? [];
+  const listMarks = (text: string): string[] => text.match(removalMark) ?? [];
   const accepted = new Set<string>();
   for (let seed = 1; seed <= 24; seed += 1) {
     const chance = seeded(seed);
@@ -223,9 +225,12 @@ test('any sequence of gestures keeps comments, indentation and line endings, and
       const planned = planGesture(gesture, contextOf(text));
       if (!planned.ok || planned.value.kind !== 'edit') continue;
       accepted.add(gesture.kind);
+      const marks = listMarks(text);
       text = planned.value.text;
       const where: string = `seed ${seed}, step ${step}, ${JSON.stringify(gesture)}:\n${text}`;
       assert.deepEqual(listComments(text), listComments(start), where);
+      const removesNode = gesture.kind === 'remove' && gesture.part === `node ${index}`;
+      if (!removesNode) assert.deepEqual(listMarks(text), marks, where);
       assert.doesNotMatch(text, /^\t* /m, where);
       assert.doesNotMatch(text, seed % 2 === 0 ? /(?<!\r)\n/ : /\r/, where);
       const connected = play(
