@@ -166,9 +166,9 @@ const config: Linter.Config[] = [
     files: ['renderer/**/*.{ts,vue}'],
     // These ask for the program that a file is validated for, the history rule of one file, and the chosen demo.
     ignores: [
-      'renderer/configuration/{LocalConf.vue,document/*}',
-      'renderer/files/{Delete,FileHistory}Dialog.vue',
-      'renderer/demo/*',
+      'renderer/features/configuration/{LocalConf.vue,document/*}',
+      'renderer/features/files/{Delete,FileHistory}Dialog.vue',
+      'renderer/features/demo/*',
     ],
     rules: {
       'local/no-cluster-type': 'error',
@@ -178,14 +178,14 @@ const config: Linter.Config[] = [
   },
   {
     files: ['renderer/**/*.{ts,vue}'],
-    ignores: ['renderer/words/time.ts'],
+    ignores: ['renderer/shared/words/time.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',
         {
           selector:
             'MemberExpression[property.name=/^(DateTimeFormat|toLocale(Date|Time)?String|to(Date|Time)String)$/]',
-          message: 'All times are written by one clock: use a function of renderer/words/time.ts.',
+          message: 'All times are written by one clock: use a function of renderer/shared/words/time.ts.',
         },
       ],
     },

@@ -44,9 +44,8 @@ const hostFloors = [
   'stores',
 ];
 
-/** The folders of the page. Each may import those after it, and none beside it. */
-const pageFloors = [
-  'shell',
+/** The folders of renderer/features. Each may import those after it, none beside it, and renderer/shared. */
+const featureFloors = [
   'intake|palette',
   'node',
   'topology',
@@ -59,12 +58,17 @@ const pageFloors = [
   'files|link-history|operation',
   'health',
   'addresses|bridge',
-  'apply|drafts',
-  'captures|color-and-read-only|console|demo|editor|help|support-report',
-  'ui',
-  'stores',
-  'connection',
-  'design|routing|words',
+  'apply',
+  'captures|color-and-read-only|console|demo|help|support-report',
+];
+
+/** The folders of renderer/shared. Each may import those after it, and none beside it. */
+const sharedFloors = ['drafts', 'editor', 'ui', 'stores', 'connection', 'design|routing|words'];
+
+const pageFloors = [
+  'shell',
+  ...featureFloors.map((folders) => `features/(?:${folders})`),
+  ...sharedFloors.map((folders) => `shared/(?:${folders})`),
 ];
 
 /** The drivers of clusters without our agent, and the code that they share. */
@@ -133,7 +137,7 @@ module.exports = {
       ),
     ...pageFloors.map((folder, floor) =>
       forbid(
-        `page-${folder.replaceAll('|', '-')}-knows-only-folders-below-it`,
+        `page-${folder.match(/\w+/g)?.join('-')}-knows-only-folders-below-it`,
         'Each folder of the page imports only folders below it.',
         { path: `^renderer/(${folder})/` },
         { path: '^renderer/', pathNot: `^renderer/(${['$1', ...pageFloors.slice(floor + 1)].join('|')})/` },
@@ -141,7 +145,7 @@ module.exports = {
     ),
     forbid(
       'page-folder-has-a-floor',
-      'A new folder of the page needs a place in pageFloors.',
+      'A new folder of the page needs a place in featureFloors or sharedFloors.',
       { path: '^renderer/' },
       { path: '^renderer/[^/]+/', pathNot: `^renderer/(${pageFloors.join('|')})/` },
     ),

@@ -12,5 +12,5 @@ export const linkAmong = (args: readonly string[]): string | null => args.findLa
 const isLink = (text: string): boolean =>
   text.startsWith(`${LINK_SCHEME}://`) && text.length <= MAX_LINK_LENGTH && /^[\x21-\x7e]*$/.test(text);
 
-/** The page's URL that shows a link. renderer/routing/address.ts reads the fragment. Other texts lead to the first page. */
+/** The page's URL that shows a link. renderer/shared/routing/address.ts reads the fragment. Other texts lead to the first page. */
 export const pageOf = (link: string | null): string => (link !== null && isLink(link) ? `${PAGE}#${link}` : PAGE);

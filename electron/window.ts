@@ -96,7 +96,7 @@ export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot | 
 }
 
 /**
- * Asks the user before the window closes and loses edits that the page keeps in memory only (renderer/drafts/store.ts).
+ * Asks the user before the window closes and loses edits that the page keeps in memory only (renderer/shared/drafts/store.ts).
  * Otherwise the window would stay open without any message.
  */
 export function askBeforeLosingEdits(window: BrowserWindow): void {

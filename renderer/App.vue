@@ -1,52 +1,52 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, provide, ref, type Component } from 'vue';
-import StoppedTrialBar from './apply/StoppedTrialBar.vue';
-import TrialBar from './apply/TrialBar.vue';
+import StoppedTrialBar from './features/apply/StoppedTrialBar.vue';
+import TrialBar from './features/apply/TrialBar.vue';
 import CaptureBar from './shell/CaptureBar.vue';
-import NotInCapture from './captures/NotInCapture.vue';
-import { LIVE_MENUS } from './configuration/canvas/part-menu.ts';
-import FileDialogs from './configuration/document/FileDialogs.vue';
-import DraftDialogs from './configuration/DraftDialogs.vue';
-import { loadConfigurationScreen } from './configuration/load-screen.ts';
-import { isFileInWindow, useLocalConf } from './configuration/local-file.ts';
-import { silentSince } from './connection/freshness.ts';
-import { useConsoles } from './console/consoles.ts';
-import DemoBar from './demo/DemoBar.vue';
-import NeedsRoot from './demo/NeedsRoot.vue';
-import FirewallTrial from './firewall/FirewallTrial.vue';
-import NewLoginBar from './hosts/NewLoginBar.vue';
-import UnaskedNodes from './hosts/UnaskedNodes.vue';
-import MarkBar from './color-and-read-only/MarkBar.vue';
-import Overlays from './palette/Overlays.vue';
-import OperationsBar from './operation/OperationsBar.vue';
-import RollingBar from './rolling/RollingBar.vue';
-import { helpOpen } from './routing/overlays.ts';
+import NotInCapture from './features/captures/NotInCapture.vue';
+import { LIVE_MENUS } from './features/configuration/canvas/part-menu.ts';
+import FileDialogs from './features/configuration/document/FileDialogs.vue';
+import DraftDialogs from './features/configuration/DraftDialogs.vue';
+import { loadConfigurationScreen } from './features/configuration/load-screen.ts';
+import { isFileInWindow, useLocalConf } from './features/configuration/local-file.ts';
+import { silentSince } from './shared/connection/freshness.ts';
+import { useConsoles } from './features/console/consoles.ts';
+import DemoBar from './features/demo/DemoBar.vue';
+import NeedsRoot from './features/demo/NeedsRoot.vue';
+import FirewallTrial from './features/firewall/FirewallTrial.vue';
+import NewLoginBar from './features/hosts/NewLoginBar.vue';
+import UnaskedNodes from './features/hosts/UnaskedNodes.vue';
+import MarkBar from './features/color-and-read-only/MarkBar.vue';
+import Overlays from './features/palette/Overlays.vue';
+import OperationsBar from './features/operation/OperationsBar.vue';
+import RollingBar from './features/rolling/RollingBar.vue';
+import { helpOpen } from './shared/routing/overlays.ts';
 import DamagedSettings from './shell/DamagedSettings.vue';
-import { lazyScreen } from './ui/lazy-screen.ts';
-import { route, type Screen } from './routing/route.ts';
+import { lazyScreen } from './shared/ui/lazy-screen.ts';
+import { route, type Screen } from './shared/routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
 import MissingCluster from './shell/MissingCluster.vue';
 import Sidebar from './shell/Sidebar.vue';
 import StateBanner from './shell/StateBanner.vue';
 import StartScreen from './shell/StartScreen.vue';
-import ShutdownBar from './shutdown/ShutdownBar.vue';
-import { useDialogs } from './stores/dialogs.ts';
-import { useFleet } from './stores/fleet.ts';
-import { useTheme } from './stores/theme.ts';
-import FileIntake from './intake/FileIntake.vue';
-import { clusterEntries } from './topology/cluster-menu.ts';
-import { linkEntries } from './topology/link-menu.ts';
-import { nodeEntries } from './topology/node-menu.ts';
-import TopologyScreen from './topology/TopologyScreen.vue';
-import Toasts from './ui/Toasts.vue';
+import ShutdownBar from './features/shutdown/ShutdownBar.vue';
+import { useDialogs } from './shared/stores/dialogs.ts';
+import { useFleet } from './shared/stores/fleet.ts';
+import { useTheme } from './shared/stores/theme.ts';
+import FileIntake from './features/intake/FileIntake.vue';
+import { clusterEntries } from './features/topology/cluster-menu.ts';
+import { linkEntries } from './features/topology/link-menu.ts';
+import { nodeEntries } from './features/topology/node-menu.ts';
+import TopologyScreen from './features/topology/TopologyScreen.vue';
+import Toasts from './shared/ui/Toasts.vue';
 
 const fleet = useFleet();
 const consoles = useConsoles();
 /** Holds the terminal emulator, so it is loaded with the first console. */
-const ConsolePanel = defineAsyncComponent(() => import('./console/ConsolePanel.vue'));
+const ConsolePanel = defineAsyncComponent(() => import('./features/console/ConsolePanel.vue'));
 /** Holds the manual, so it is loaded when somebody opens the help. */
-const HelpPanel = defineAsyncComponent(() => import('./help/HelpPanel.vue'));
+const HelpPanel = defineAsyncComponent(() => import('./features/help/HelpPanel.vue'));
 /** The dialogs would delay the first screen. They load soon after it, or when one is opened. */
 const AppDialogs = defineAsyncComponent(() => import('./shell/AppDialogs.vue'));
 const DIALOGS_LOAD_AFTER_MS = 3000;
@@ -57,17 +57,17 @@ useTheme();
 provide(LIVE_MENUS, { clusterEntries, linkEntries, nodeEntries });
 
 const screens: Record<Screen, Component> = {
-  overview: lazyScreen(() => import('./overview/OverviewScreen.vue')),
+  overview: lazyScreen(() => import('./features/overview/OverviewScreen.vue')),
   topology: TopologyScreen,
   configuration: lazyScreen(loadConfigurationScreen),
-  guests: lazyScreen(() => import('./guests/GuestsScreen.vue')),
-  storage: lazyScreen(() => import('./storage/StorageScreen.vue')),
-  firewall: lazyScreen(() => import('./firewall/FirewallScreen.vue')),
-  network: lazyScreen(() => import('./network/NetworkScreen.vue')),
-  files: lazyScreen(() => import('./files/FilesScreen.vue')),
-  timeline: lazyScreen(() => import('./timeline/TimelineScreen.vue')),
-  hosts: lazyScreen(() => import('./hosts/HostsScreen.vue')),
-  node: lazyScreen(() => import('./node/NodeScreen.vue')),
+  guests: lazyScreen(() => import('./features/guests/GuestsScreen.vue')),
+  storage: lazyScreen(() => import('./features/storage/StorageScreen.vue')),
+  firewall: lazyScreen(() => import('./features/firewall/FirewallScreen.vue')),
+  network: lazyScreen(() => import('./features/network/NetworkScreen.vue')),
+  files: lazyScreen(() => import('./features/files/FilesScreen.vue')),
+  timeline: lazyScreen(() => import('./features/timeline/TimelineScreen.vue')),
+  hosts: lazyScreen(() => import('./features/hosts/HostsScreen.vue')),
+  node: lazyScreen(() => import('./features/node/NodeScreen.vue')),
 };
 const local = useLocalConf();
 const screen = computed(() => (local.isOnTopology ? 'configuration' : route.value.screen));

@@ -1,21 +1,21 @@
 import { createPinia } from 'pinia';
 import { createApp, watch } from 'vue';
 import App from './App.vue';
-import { startFileCommands } from './configuration/document/file-commands.ts';
-import { loadConfigurationScreen } from './configuration/load-screen.ts';
-import { isFileInWindow } from './configuration/local-file.ts';
-import { backend, keepConnected } from './connection/backend.ts';
-import { heard, watchFreshness } from './connection/freshness.ts';
-import './design/tokens.css';
-import './design/base.css';
-import './design/classes.css';
-import { isHidden } from './design/environment.ts';
-import { useDrafts } from './drafts/store.ts';
-import { openInput } from './intake/open-input.ts';
-import { route } from './routing/route.ts';
-import { useEventLog } from './stores/event-log.ts';
-import { setOpener } from './stores/intake.ts';
-import { tellTreeChanged, useFleet } from './stores/fleet.ts';
+import { startFileCommands } from './features/configuration/document/file-commands.ts';
+import { loadConfigurationScreen } from './features/configuration/load-screen.ts';
+import { isFileInWindow } from './features/configuration/local-file.ts';
+import { backend, keepConnected } from './shared/connection/backend.ts';
+import { heard, watchFreshness } from './shared/connection/freshness.ts';
+import './shared/design/tokens.css';
+import './shared/design/base.css';
+import './shared/design/classes.css';
+import { isHidden } from './shared/design/environment.ts';
+import { useDrafts } from './shared/drafts/store.ts';
+import { openInput } from './features/intake/open-input.ts';
+import { route } from './shared/routing/route.ts';
+import { useEventLog } from './shared/stores/event-log.ts';
+import { setOpener } from './shared/stores/intake.ts';
+import { tellTreeChanged, useFleet } from './shared/stores/fleet.ts';
 
 /** Feeds the stores from the back end, which it calls once `mayCall` has resolved. Call once, after Pinia is installed. */
 function startStores(mayCall: Promise<unknown>): void {
@@ -32,7 +32,7 @@ function startStores(mayCall: Promise<unknown>): void {
   const drafts = useDrafts();
   watch(
     () => drafts.hasConfEdit,
-    (has) => has && void import('./configuration/store.ts').then(({ useConfEditor }) => useConfEditor()),
+    (has) => has && void import('./features/configuration/store.ts').then(({ useConfEditor }) => useConfEditor()),
   );
   setOpener(openInput);
   startFileCommands();

@@ -5,7 +5,7 @@ import { env } from 'node:process';
 import vue from '@vitejs/plugin-vue';
 import { defineConfig } from 'vite';
 import { bundledFiles } from './bundled-files-plugin.ts';
-import { manualAsHtml } from './help/manual-plugin.ts';
+import { manualAsHtml } from './features/help/manual-plugin.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const { ofPage, ofWorker } = bundledFiles(env['RINGMASTER_LIST_SOURCES'] === '1');

@@ -9,12 +9,12 @@ const EXEMPT = [
   'agent/core/{typography,visible-text,shell-word,search-text}.ts',
   // The first adds the name of a guest to its id, wherever that stands. The second has the synonyms by which the palette finds a label.
   'agent/core/health/presenter/names.ts',
-  'renderer/palette/terms.ts',
+  'renderer/features/palette/terms.ts',
   // These read logs, in which the lines of every release of the agent stand between those of other programs.
   'agent/core/incidents/{lines/*,signs/*,unusual/*,log-file.ts}',
   // These read the manual, which is Markdown, to convert it.
   'agent/cli/manual/*',
-  'renderer/help/manual-*',
+  'renderer/features/help/manual-*',
 ];
 
 export const isExempt = (path: string): boolean =>

@@ -21,7 +21,7 @@ const COALESCE_MS = 50;
 const PAUSE_PER_HOST_MS = 12;
 /** Pages that hear nothing for some seconds say that their data is old. */
 const BEAT_MS = 1000;
-/** A hidden page gets only every fifth beat, and waits longer for it (renderer/connection/freshness.ts). */
+/** A hidden page gets only every fifth beat, and waits longer for it (renderer/shared/connection/freshness.ts). */
 const HIDDEN_BEAT_EVERY = 5;
 /** New measurements alone reach the page after this time, because drawing them is most of what an idle window costs. */
 const MEASURED_MS = 5000;

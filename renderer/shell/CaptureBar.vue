@@ -2,20 +2,20 @@
 import { Camera, ClipboardPaste, FileText } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
-import { backend } from '../connection/backend.ts';
-import { useDrafts } from '../drafts/store.ts';
-import { captureOf } from '../routing/address.ts';
-import { goTo, route } from '../routing/route.ts';
-import { chooseFiles, pasting } from '../stores/intake.ts';
-import { dropped } from '../timeline/dropped-logs.ts';
-import { useDialogs } from '../stores/dialogs.ts';
-import Menu, { type MenuEntry } from '../ui/Menu.vue';
-import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
-import Button from '../ui/Button.vue';
-import Dialog from '../ui/Dialog.vue';
-import { saveFile } from '../ui/save-file.ts';
-import { duration, moment } from '../words/time.ts';
+import { backend } from '../shared/connection/backend.ts';
+import { useDrafts } from '../shared/drafts/store.ts';
+import { captureOf } from '../shared/routing/address.ts';
+import { goTo, route } from '../shared/routing/route.ts';
+import { chooseFiles, pasting } from '../shared/stores/intake.ts';
+import { dropped } from '../features/timeline/dropped-logs.ts';
+import { useDialogs } from '../shared/stores/dialogs.ts';
+import Menu, { type MenuEntry } from '../shared/ui/Menu.vue';
+import { useFleet } from '../shared/stores/fleet.ts';
+import { useToasts } from '../shared/stores/toasts.ts';
+import Button from '../shared/ui/Button.vue';
+import Dialog from '../shared/ui/Dialog.vue';
+import { saveFile } from '../shared/ui/save-file.ts';
+import { duration, moment } from '../shared/words/time.ts';
 
 /** Marks the shown cluster as a capture. */
 const fleet = useFleet();

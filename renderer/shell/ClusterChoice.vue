@@ -2,13 +2,13 @@
 import { Camera, ChevronsUpDown } from '@lucide/vue';
 import { computed } from 'vue';
 import { verdictTone } from '../../agent/core/health/presenter/label.ts';
-import { silentSince } from '../connection/freshness.ts';
-import { markEntries } from '../color-and-read-only/mark-menu.ts';
-import { captureOf } from '../routing/address.ts';
-import { useDialogs } from '../stores/dialogs.ts';
-import { useFleet } from '../stores/fleet.ts';
-import Menu, { type MenuEntry } from '../ui/Menu.vue';
-import Name from '../ui/Name.vue';
+import { silentSince } from '../shared/connection/freshness.ts';
+import { markEntries } from '../features/color-and-read-only/mark-menu.ts';
+import { captureOf } from '../shared/routing/address.ts';
+import { useDialogs } from '../shared/stores/dialogs.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import Menu, { type MenuEntry } from '../shared/ui/Menu.vue';
+import Name from '../shared/ui/Name.vue';
 
 /** The card of the shown cluster with its health. It opens a menu of all clusters. */
 const fleet = useFleet();

@@ -1,8 +1,8 @@
 <script setup lang="ts">
-import { backend } from '../connection/backend.ts';
-import { useToasts } from '../stores/toasts.ts';
-import Banner from '../ui/Banner.vue';
-import Button from '../ui/Button.vue';
+import { backend } from '../shared/connection/backend.ts';
+import { useToasts } from '../shared/stores/toasts.ts';
+import Banner from '../shared/ui/Banner.vue';
+import Button from '../shared/ui/Button.vue';
 
 /** Names the damaged settings files and their copies, on every screen, until the user dismisses that. */
 const { notices } = defineProps<{ notices: readonly string[] }>();

@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { silentSince } from '../connection/freshness.ts';
-import { useNow } from '../design/environment.ts';
-import { useFleet } from '../stores/fleet.ts';
-import Tooltip from '../ui/Tooltip.vue';
-import { duration } from '../words/time.ts';
+import { silentSince } from '../shared/connection/freshness.ts';
+import { useNow } from '../shared/design/environment.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import Tooltip from '../shared/ui/Tooltip.vue';
+import { duration } from '../shared/words/time.ts';
 
 /** Says whether the page shows the present state, or how old it is. */
 const fleet = useFleet();

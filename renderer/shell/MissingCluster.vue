@@ -1,8 +1,8 @@
 <script setup lang="ts">
-import { goTo, route } from '../routing/route.ts';
-import { useFleet } from '../stores/fleet.ts';
-import Banner from '../ui/Banner.vue';
-import Button from '../ui/Button.vue';
+import { goTo, route } from '../shared/routing/route.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import Banner from '../shared/ui/Banner.vue';
+import Button from '../shared/ui/Button.vue';
 
 /** An opened address names a cluster that is not here. */
 const fleet = useFleet();

@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { Bell, BellOff, BellRing } from '@lucide/vue';
 import { computed } from 'vue';
-import { backend } from '../connection/backend.ts';
-import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
-import IconButton from '../ui/IconButton.vue';
+import { backend } from '../shared/connection/backend.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import { useToasts } from '../shared/stores/toasts.ts';
+import IconButton from '../shared/ui/IconButton.vue';
 import { canNotify, isBlocked, notifies, switchNotifications } from './notifications.ts';
 
 const fleet = useFleet();

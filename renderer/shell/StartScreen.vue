@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { RefreshCw, Unplug } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { connectionState, retryNow } from '../connection/backend.ts';
-import Button from '../ui/Button.vue';
-import EmptyState from '../ui/EmptyState.vue';
-import Loading from '../ui/Loading.vue';
+import { connectionState, retryNow } from '../shared/connection/backend.ts';
+import Button from '../shared/ui/Button.vue';
+import EmptyState from '../shared/ui/EmptyState.vue';
+import Loading from '../shared/ui/Loading.vue';
 
 /** The back end usually answers sooner. Without a graphics card, drawing the spinner would delay that answer. */
 const SPINS_AFTER_MS = 1000;

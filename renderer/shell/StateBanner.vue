@@ -5,18 +5,18 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { describeAlarm, showsInAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { verdictTone } from '../../agent/core/health/presenter/label.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
-import { connectionState, retryNow } from '../connection/backend.ts';
-import { silentSince } from '../connection/freshness.ts';
-import { useNow } from '../design/environment.ts';
-import { isAsPlanned } from '../rolling/run-state.ts';
-import { goTo, route } from '../routing/route.ts';
-import { useDialogs } from '../stores/dialogs.ts';
-import { useFleet } from '../stores/fleet.ts';
-import { useHealth } from '../health/store.ts';
-import { isRepairedByOffer, offerRepair } from '../stores/repair-offer.ts';
-import { whatIf } from '../topology/what-if.ts';
-import Button from '../ui/Button.vue';
-import { clockTime } from '../words/time.ts';
+import { connectionState, retryNow } from '../shared/connection/backend.ts';
+import { silentSince } from '../shared/connection/freshness.ts';
+import { useNow } from '../shared/design/environment.ts';
+import { isAsPlanned } from '../features/rolling/run-state.ts';
+import { goTo, route } from '../shared/routing/route.ts';
+import { useDialogs } from '../shared/stores/dialogs.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import { useHealth } from '../features/health/store.ts';
+import { isRepairedByOffer, offerRepair } from '../shared/stores/repair-offer.ts';
+import { whatIf } from '../features/topology/what-if.ts';
+import Button from '../shared/ui/Button.vue';
+import { clockTime } from '../shared/words/time.ts';
 
 /** The alarm above every page: the words of the presenter, and one button. */
 interface Alarm {

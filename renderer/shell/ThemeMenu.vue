@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { Moon, Sun } from '@lucide/vue';
 import { computed } from 'vue';
-import { themeEntries } from '../palette/app-menu.ts';
-import { useTheme } from '../stores/theme.ts';
-import Menu from '../ui/Menu.vue';
+import { themeEntries } from '../features/palette/app-menu.ts';
+import { useTheme } from '../shared/stores/theme.ts';
+import Menu from '../shared/ui/Menu.vue';
 
 const theme = useTheme();
 const entries = computed(themeEntries);

@@ -8,17 +8,17 @@ import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import { restWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterHealth, ClusterView } from '../../electron/host/api.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
-import { useLocalConf } from '../configuration/local-file.ts';
-import { silentSince } from '../connection/freshness.ts';
-import icon from '../design/icon.svg?raw';
-import { isAsPlanned } from '../rolling/run-state.ts';
-import { route } from '../routing/route.ts';
-import { labelScreen } from '../routing/screens.ts';
-import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
+import { useLocalConf } from '../features/configuration/local-file.ts';
+import { silentSince } from '../shared/connection/freshness.ts';
+import icon from '../shared/design/icon.svg?raw';
+import { isAsPlanned } from '../features/rolling/run-state.ts';
+import { route } from '../shared/routing/route.ts';
+import { labelScreen } from '../shared/routing/screens.ts';
+import { useFleet } from '../shared/stores/fleet.ts';
+import { useToasts } from '../shared/stores/toasts.ts';
 import { notify } from './notifications.ts';
 import { isExplainedBy } from './planned-work.ts';
-import { isOnTrial, trialEndWords } from '../words/trial-words.ts';
+import { isOnTrial, trialEndWords } from '../shared/words/trial-words.ts';
 
 /** The colours of the icon, on light and dark windows. */
 const ICON_COLOURS = { good: '#5b7bff', warn: '#e0951f', bad: '#e0463c' } as const;

@@ -8,7 +8,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { diagnose, format, mergeConf, newConf, plannedChanges } from '../../agent/core/conf/index.ts';
 import { latest, matching, type Task } from '../../agent/core/task-log/task.ts';
-import { find } from '../../renderer/palette/match.ts';
+import { find } from '../../renderer/features/palette/match.ts';
 
 const RUNS = 7;
 const NODES = 32;

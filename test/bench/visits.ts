@@ -2,7 +2,7 @@
  * `npm run bench -- visits [ROUNDS] [SCREEN...]`: DOM nodes, listeners and heap of the page after 10 visits of every screen, and after 200.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SCREENS } from '../../renderer/routing/address.ts';
+import { SCREENS } from '../../renderer/shared/routing/address.ts';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';
 import { serveInvented } from '../e2e/serve-invented.ts';
 import { openBareBrowser, type BareBrowser } from './bare-browser.ts';

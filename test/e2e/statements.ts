@@ -4,14 +4,14 @@ import { parseFirewall } from '../../agent/core/firewall/conf/index.ts';
 import { describeAlarm } from '../../agent/core/health/presenter/alarm.ts';
 import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import type { ClusterView, FirewallState, GuestView, HostView } from '../../electron/host/api.ts';
-import { factsOf } from '../../renderer/may-stop/facts-of.ts';
-import { nodeFacts } from '../../renderer/diagram/node-facts.ts';
-import { centreWords, partsOf } from '../../renderer/topology/islands.ts';
-import { survivals } from '../../renderer/topology/outcome.ts';
-import { withoutSilentNodes } from '../../renderer/words/cluster-words.ts';
-import { firewallSwitch, isSwitchedOn } from '../../renderer/words/firewall-words.ts';
-import { stateOf } from '../../renderer/words/guest-facts.ts';
-import { brokenIn } from '../../renderer/words/member-links.ts';
+import { factsOf } from '../../renderer/features/may-stop/facts-of.ts';
+import { nodeFacts } from '../../renderer/features/diagram/node-facts.ts';
+import { centreWords, partsOf } from '../../renderer/features/topology/islands.ts';
+import { survivals } from '../../renderer/features/topology/outcome.ts';
+import { withoutSilentNodes } from '../../renderer/shared/words/cluster-words.ts';
+import { firewallSwitch, isSwitchedOn } from '../../renderer/shared/words/firewall-words.ts';
+import { stateOf } from '../../renderer/shared/words/guest-facts.ts';
+import { brokenIn } from '../../renderer/shared/words/member-links.ts';
 import { listImpairedChecks } from '../called-healthy.ts';
 
 export interface Statements {

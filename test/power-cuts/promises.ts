@@ -6,7 +6,7 @@ import { answerText, mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import { until } from '../../agent/os/wait.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import type { HostApp } from '../../electron/host/app.ts';
-import { factsOf } from '../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../renderer/features/may-stop/facts-of.ts';
 import { FreshApp } from '../broken-states/fresh-app.ts';
 import { WHOLE, type Cut } from './cuts.ts';
 import type { Claim, Said } from './judge.ts';

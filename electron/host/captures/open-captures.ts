@@ -24,7 +24,7 @@ const READ_ONLY = 'This is a capture, so nothing can be changed.';
 const NO_REPAIR =
   'A partial capture lacks the evidence for a repair. Run the capture script on every node, and open its outputs.';
 
-/** renderer/routing/address.ts knows this form too. */
+/** renderer/shared/routing/address.ts knows this form too. */
 const CAPTURE_ID = /^capture-[0-9a-f]{6}(?=:)/;
 
 /** These calls are answered from the capture. All others on its hosts and clusters are refused. */

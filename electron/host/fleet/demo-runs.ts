@@ -13,7 +13,7 @@ import type { RemoteHostOptions } from './host-options.ts';
 import { ProxmoxDemoHost } from './proxmox-demo-host.ts';
 import type { RemoteHost } from './remote-host.ts';
 
-/** renderer/routing/address.ts knows this form too. */
+/** renderer/shared/routing/address.ts knows this form too. */
 const RUN = /^demo-[0-9a-f]{6}(?=:)/;
 
 export const isOfDemo = (id: string): boolean => RUN.test(id);

@@ -49,7 +49,7 @@ ${message === null ? '' : `<p role="alert">${escaped(message)}</p>`}
 </html>
 `;
 
-/** Read by renderer/connection/transport.ts. */
+/** Read by renderer/shared/connection/transport.ts. */
 const STORED_AS = 'ringmaster.key';
 
 /**

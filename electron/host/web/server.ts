@@ -67,7 +67,7 @@ export interface BrowserServer {
   close(): Promise<void>;
 }
 
-/** The subprotocol of the WebSocket. The page offers it first and its key second (renderer/connection/transport.ts). */
+/** The subprotocol of the WebSocket. The page offers it first and its key second (renderer/shared/connection/transport.ts). */
 const PROTOCOL = 'ringmaster';
 /** The largest message from a page, in bytes. */
 const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /** The way through the page to each procedure of the manual's table. */
 import type { Locator, Page } from 'playwright-core';
 import type { ProcedureId, Snapshot } from '../../../electron/host/api.ts';
-import type { Screen } from '../../../renderer/routing/address.ts';
+import type { Screen } from '../../../renderer/shared/routing/address.ts';
 import { snapshotOfType, type RealType } from '../invented-types.ts';
 import { withRepairOffer } from '../invented-checkup.ts';
 import { repairButtonOfAlarm } from '../repair/repair-button.ts';

@@ -32,7 +32,10 @@ test('the first screen has the script, and takes its dropped outputs', async () 
   await page.getByTestId('save-script').click();
   assert.match(readFileSync(await (await download).path(), 'utf8'), /^#!\/bin\/sh\n[^]*add_checksums\n$/);
 
-  const sample = readFileSync(new URL('../../../renderer/captures/samples/proxmox.capture', import.meta.url), 'utf8');
+  const sample = readFileSync(
+    new URL('../../../renderer/features/captures/samples/proxmox.capture', import.meta.url),
+    'utf8',
+  );
   const [first = '', ...others] = sample.split(/^(?=ringmaster-capture )/m);
   const drop = async (texts: readonly string[], extension: string, isUtf16 = false): Promise<void> => {
     const dataTransfer = await page.evaluateHandle(`((transfer) => {
@@ -128,7 +131,10 @@ test('the broken sample shows the commands of its repair', async () => {
 
 test('the same sample with replaced addresses says so, and has no repair', async () => {
   const { page } = view;
-  const sample = readFileSync(new URL('../../../renderer/captures/samples/pacemaker.capture', import.meta.url), 'utf8');
+  const sample = readFileSync(
+    new URL('../../../renderer/features/captures/samples/pacemaker.capture', import.meta.url),
+    'utf8',
+  );
   await page.getByTestId('capture-bar').waitFor({ state: 'detached' });
   const dataTransfer = await page.evaluateHandle(`((transfer) => {
     transfer.items.add(new File([${JSON.stringify(sample.replaceAll('10.10.', '10.99.'))}], 'edited.capture'));

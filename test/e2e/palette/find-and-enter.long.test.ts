@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { BackendApi, Snapshot } from '../../../electron/host/api.ts';
-import { SCREENS } from '../../../renderer/routing/address.ts';
+import { SCREENS } from '../../../renderer/shared/routing/address.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, project, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';

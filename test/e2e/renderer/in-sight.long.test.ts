@@ -11,7 +11,7 @@ import type {
   OperationView,
   Snapshot,
 } from '../../../electron/host/api.ts';
-import { SCREENS } from '../../../renderer/routing/address.ts';
+import { SCREENS } from '../../../renderer/shared/routing/address.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';

@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Snapshot } from '../../../electron/host/api.ts';
-import { SCREENS } from '../../../renderer/routing/address.ts';
+import { SCREENS } from '../../../renderer/shared/routing/address.ts';
 import { accessibilityProblems, unreachable } from '../accessibility.ts';
 import { artefacts, openPage, wantsPictures, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';

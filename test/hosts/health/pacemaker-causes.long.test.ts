@@ -11,7 +11,7 @@ import { listFindings } from '../../../agent/core/health/checks/answers.ts';
 import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { pickQuestions } from '../../../agent/core/read-host/observation/questions.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { haVerdict, listSwitchedOff } from '../../../renderer/ha/ha-verdict.ts';
+import { haVerdict, listSwitchedOff } from '../../../renderer/features/ha/ha-verdict.ts';
 import {
   avoid,
   create,

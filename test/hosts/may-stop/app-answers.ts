@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import type { Host } from '../lab/host.ts';
 
 const WAIT_MS = 120_000;

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import { withoutVersion } from '../../../agent/rollout/last-good/outdated-conf.ts';
-import { rollbackCause } from '../../../renderer/apply/last-rollback.ts';
+import { rollbackCause } from '../../../renderer/features/apply/last-rollback.ts';
 import { AppOnCluster, dropDeafPort, toDeafPort } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../lab-nodes.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { reviewChange, consequencesOf } from '../../../agent/core/conf/index.ts';
-import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
+import { knownFactsOf } from '../../../renderer/features/apply/known-facts.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../lab-nodes.ts';

@@ -1,6 +1,6 @@
 /** Follows a trial of corosync.conf in the app's view of a cluster, and words it as the page does. */
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { isOnTrial, trialStory } from '../../../renderer/words/trial-words.ts';
+import { isOnTrial, trialStory } from '../../../renderer/shared/words/trial-words.ts';
 import { until } from '../lab-nodes.ts';
 
 /** Resolves at its end, to a line for each change. "ADVICE" stands where the page would advise on a lost quorum. */

@@ -68,7 +68,7 @@ export function npmPackageSuite(
     });
 
     test('"npx ringmaster check" reads a capture without a window', async () => {
-      const capture = join(project, 'renderer', 'captures', 'samples', 'proxmox.capture');
+      const capture = join(project, 'renderer', 'features', 'captures', 'samples', 'proxmox.capture');
       assert.match(await command(installed, 'npx', 'ringmaster', 'check', capture), /^OK - virt: /);
     });
 

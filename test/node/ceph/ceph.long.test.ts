@@ -12,7 +12,7 @@ import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { unpackCeph } from '../../../build/test-run/prepare.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { labPaths, readState } from '../../../electron/lab/state.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { NOOUT, toRig } from '../../fixes/proofs/ceph.ts';
 import { askDoctor, provePrinted } from '../../fixes/prove-printed.ts';
 import { LabCeph } from './lab-ceph.ts';

@@ -18,7 +18,7 @@ import { HostApp } from '../../../electron/host/app.ts';
 import { namespacePath, nodeNamespace } from '../../../electron/lab/namespace/network.ts';
 import { openLab } from '../../../electron/lab/open.ts';
 import { labPaths, readState, type LabState } from '../../../electron/lab/state.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { answerOn, holdFrom, sendFrom, type SentPacket } from './packets.ts';
 import { LabNodes, until, whyNoLab, type Outcome } from '../lab-nodes.ts';
 

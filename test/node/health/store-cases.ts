@@ -14,7 +14,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { containerScript } from '../../../electron/lab/guests/tiny-guests.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
-import { NO_FAILURE, outcomeOf } from '../../../renderer/topology/outcome.ts';
+import { NO_FAILURE, outcomeOf } from '../../../renderer/features/topology/outcome.ts';
 import { whyNoGuests } from '../guest-nodes.ts';
 import { IN_THE_MOUNT, until, type LabNodes } from '../lab-nodes.ts';
 import { PMXCFS } from '../pmxcfs-alone.ts';

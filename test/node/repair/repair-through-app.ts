@@ -6,7 +6,7 @@ import { buildPage } from '../../../build/page.ts';
 import type { CauseKind, OperationView, RepairRequest, ReviewedRepair } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { serveBrowser } from '../../../electron/host/web/server.ts';
-import { fragmentOf } from '../../../renderer/routing/address.ts';
+import { fragmentOf } from '../../../renderer/shared/routing/address.ts';
 import { openPage, project, type OpenPage } from '../../e2e/app.ts';
 import { repairByClicks } from '../../e2e/repair/repair-by-clicks.ts';
 import { findContradiction } from './status-agrees.ts';

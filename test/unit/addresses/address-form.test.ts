@@ -7,7 +7,7 @@ import {
   moveToSubnet,
   proposeAddresses,
   toRequest,
-} from '../../../renderer/addresses/address-form.ts';
+} from '../../../renderer/features/addresses/address-form.ts';
 
 const nodes = [1, 2].map((nodeId) => ({
   nodeId,

@@ -14,7 +14,7 @@ import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scr
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
 import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
 import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
-import { offeredForm } from '../../../renderer/hosts/host-form.ts';
+import { offeredForm } from '../../../renderer/features/hosts/host-form.ts';
 import { observe, pacemaker, recorded } from './recorded-cluster.ts';
 
 const conf = (count: number): string =>

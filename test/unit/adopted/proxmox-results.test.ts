@@ -16,8 +16,8 @@ import { readState, type ProxmoxState } from '../../../electron/host/drivers/pro
 import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';
 import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/proxmox/standby.ts';
-import { stateOf } from '../../../renderer/words/guest-facts.ts';
-import { resourceWords, ruleWords } from '../../../renderer/ha/ha-words.ts';
+import { stateOf } from '../../../renderer/shared/words/guest-facts.ts';
+import { resourceWords, ruleWords } from '../../../renderer/features/ha/ha-words.ts';
 import { confOf } from '../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';
 

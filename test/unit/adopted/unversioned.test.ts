@@ -8,7 +8,13 @@ import { findUnloaded } from '../../../agent/core/engine/read-back.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { ClusterMember, OpenedConf } from '../../../electron/host/api.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
-import { announced, startState, step, viewOf, type EditEvent } from '../../../renderer/configuration/edit-state.ts';
+import {
+  announced,
+  startState,
+  step,
+  viewOf,
+  type EditEvent,
+} from '../../../renderer/features/configuration/edit-state.ts';
 import { assess } from '../health/proxmox-scenes.ts';
 import { conf, digest, facts, NAMES, partition, recorded, said, STOPPED } from './recorded-cluster.ts';
 

@@ -11,7 +11,7 @@ import type { HostAddress, SecretQuestion } from '../../../electron/host/api.ts'
 import { shownName, withoutDefaultName } from '../../../electron/host/fleet/host-names.ts';
 import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { serveNode } from '../../../electron/lab/process/ssh-server.ts';
-import { splitAddress } from '../../../renderer/hosts/host-form.ts';
+import { splitAddress } from '../../../renderer/features/hosts/host-form.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-hosts-'));
 const start = (): HostApp =>

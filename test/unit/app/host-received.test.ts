@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LimitExceeded, sanitized, parseEvent } from '../../../electron/host/agent/received.ts';
 import { EventLimiter } from '../../../electron/host/event-log.ts';
-import { voteBars } from '../../../renderer/diagram/vote-bars.ts';
+import { voteBars } from '../../../renderer/features/diagram/vote-bars.ts';
 
 describe('data from another machine', () => {
   test('is refused where a number, a text, a list, the depth or the whole is beyond all that is real', () => {

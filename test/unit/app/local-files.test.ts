@@ -24,12 +24,12 @@ import { TEMPLATES } from '../../../agent/core/conf/index.ts';
 import { filesAmong } from '../../../electron/file-arguments.ts';
 import type { LocalFilesApi } from '../../../electron/host/api.ts';
 import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';
-import type { LocalDocument } from '../../../renderer/configuration/document/document-state.ts';
+import type { LocalDocument } from '../../../renderer/features/configuration/document/document-state.ts';
 import {
   createFileActions,
   type FileAnswer,
   type OpenDocuments,
-} from '../../../renderer/configuration/document/file-actions.ts';
+} from '../../../renderer/features/configuration/document/file-actions.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-local-files-'));
 after(() => rmSync(root, { recursive: true }));

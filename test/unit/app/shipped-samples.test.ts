@@ -7,7 +7,7 @@ import { clustersOf, openApp, readSample } from './capture-samples.ts';
 async function openShipped(context: TestContext, name: string) {
   const { app, open } = openApp(context);
   const id = await open(
-    readFileSync(new URL(`../../../renderer/captures/samples/${name}.capture`, import.meta.url), 'utf8'),
+    readFileSync(new URL(`../../../renderer/features/captures/samples/${name}.capture`, import.meta.url), 'utf8'),
   );
   const cluster = clustersOf(app)[0] ?? assert.fail('no cluster');
   assert.equal(app.snapshot().captures?.[0]?.alteration, null);

@@ -10,7 +10,7 @@ import { settingsOf } from '../../../electron/host/ssh/log-in.ts';
 import { parseSettings } from '../../../electron/host/ssh/ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from '../../../electron/host/ssh/target.ts';
 import { configuredHosts, readUserConfig, resolveTarget, settingsFor } from '../../../electron/host/ssh/user-config.ts';
-import { hostProblems } from '../../../renderer/hosts/host-form.ts';
+import { hostProblems } from '../../../renderer/features/hosts/host-form.ts';
 
 const target: SshTarget = { address: 'pve1', port: 22, user: '', identityFile: null };
 const resolved = (text: string, more: Partial<SshTarget> = {}): ResolvedTarget => {

@@ -121,15 +121,15 @@ fails('a call may not choose a driver by itself', 'one-switch-picks-the-driver',
   'electron/host/drivers/agent/driver.ts': 'export const driver = 1;\n',
   'electron/host/calls/conf.ts': "import '../drivers/agent/driver.ts';\n",
 });
-fails('a store of the page may not know a screen', 'page-stores-knows-only-folders-below-it', {
-  'renderer/guests/place.ts': 'export const place = 1;\n',
-  'renderer/stores/fleet.ts': "import '../guests/place.ts';\n",
+fails('a store of the page may not know a screen', 'page-shared-stores-knows-only-folders-below-it', {
+  'renderer/features/guests/place.ts': 'export const place = 1;\n',
+  'renderer/shared/stores/fleet.ts': "import '../../features/guests/place.ts';\n",
 });
-fails('folders of the page on one floor may not know each other', 'page-apply-drafts-knows-only-folders-below-it', {
-  'renderer/drafts/store.ts': 'export const store = 1;\n',
-  'renderer/apply/plan.ts': "import '../drafts/store.ts';\n",
+fails('features on one floor may not know each other', 'page-features-addresses-bridge-knows-only-folders-below-it', {
+  'renderer/features/bridge/store.ts': 'export const store = 1;\n',
+  'renderer/features/addresses/plan.ts': "import '../bridge/store.ts';\n",
 });
 fails('a new folder of the page needs a floor', 'page-folder-has-a-floor', {
-  'renderer/backups/list.ts': 'export const list = 1;\n',
-  'renderer/main.ts': "import './backups/list.ts';\n",
+  'renderer/features/backups/list.ts': 'export const list = 1;\n',
+  'renderer/main.ts': "import './features/backups/list.ts';\n",
 });

@@ -98,8 +98,8 @@ test('the script and the template of a Vue file', async () => {
     page('', '<p v-for="message in messages" :key="message">{{ message.slice(4) }}</p>'),
     page('', '<p v-for="line in plan.warnings" :key="line">{{ line.slice(4) }}</p>'),
   ];
-  await assertAll(true, violations, 'renderer/health/New.vue');
-  await assertAll(false, [page('', "{{ found.lead }} {{ name.split('.')[0] }}")], 'renderer/health/New.vue');
+  await assertAll(true, violations, 'renderer/features/health/New.vue');
+  await assertAll(false, [page('', "{{ found.lead }} {{ name.split('.')[0] }}")], 'renderer/features/health/New.vue');
 });
 
 test('the output of a tool, codes, and layout', () =>
@@ -118,7 +118,12 @@ test('the output of a tool, codes, and layout', () =>
 
 test('the agent, the app and the page are covered, and the file for older text is not', async () => {
   const code = "found.message.includes('pmxcfs');";
-  for (const path of ['agent/cli/new.ts', 'agent/core/health/new.ts', 'electron/host/new.ts', 'renderer/health/new.ts'])
+  for (const path of [
+    'agent/cli/new.ts',
+    'agent/core/health/new.ts',
+    'electron/host/new.ts',
+    'renderer/features/health/new.ts',
+  ])
     assert.ok(await isRefused(code, path), path);
   assert.equal(await isRefused(code, 'agent/core/health/older-findings.ts'), false);
 });

@@ -17,7 +17,7 @@ import { allPrograms } from '../../../agent/cli/manual/programs.ts';
 import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
 import { isManualPage } from '../../../agent/core/conf/index.ts';
 import { manualParts } from '../../../build/manual-parts.ts';
-import { SCREENS } from '../../../renderer/routing/address.ts';
+import { SCREENS } from '../../../renderer/shared/routing/address.ts';
 import { createProgram } from '../../../electron/command/program.ts';
 import { GUIDES } from '../../e2e/pictures/guides.ts';
 import { spansIn, wrongCommands } from '../project/named-commands.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { timeAt } from '../../../agent/cli/health/since-time.ts';
 import { wholeNumberFrom } from '../../../agent/cli/pvecm-context.ts';
 import { secondsFrom } from '../../../electron/command/options.ts';
-import { numberProblem } from '../../../renderer/guests/typed.ts';
+import { numberProblem } from '../../../renderer/features/guests/typed.ts';
 
 test('a whole number has only digits', () => {
   for (const typed of ['10.000', '1,5', '10 000', '12abc', '0x10', '1e3', '0b11', '22 80', '']) {

@@ -14,8 +14,8 @@ import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { project } from '../../../build/project.ts';
 import { LAUNCHER, User } from '../../run-ringmaster.ts';
 
-const HEALTHY = join(project, 'renderer/captures/samples/proxmox.capture');
-const BROKEN = join(project, 'renderer/captures/samples/pacemaker.capture');
+const HEALTHY = join(project, 'renderer/features/captures/samples/proxmox.capture');
+const BROKEN = join(project, 'renderer/features/captures/samples/pacemaker.capture');
 const CONF = 'totem {\n  version: 2\n  cluster_name: prod\n}\n';
 
 let user: User;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KnownRing } from '../../../agent/core/conf/facts.ts';
 import { consequencesOf, model, parse, setValue, withDevice } from '../../../agent/core/conf/index.ts';
-import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
+import { knownFactsOf } from '../../../renderer/features/apply/known-facts.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 import { confOf, factsOf } from './sample-designs.ts';
 

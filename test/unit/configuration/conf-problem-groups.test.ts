@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { applyEdits, reviewChange, setValue, type ReviewFacts } from '../../../agent/core/conf/index.ts';
 import { groupProblems } from '../../../agent/core/conf/problem-groups.ts';
-import { listTicks } from '../../../renderer/apply/time-axis.ts';
+import { listTicks } from '../../../renderer/features/apply/time-axis.ts';
 import { statusOf } from './numbered-nodes.ts';
 import { confOf, factsOf } from './sample-designs.ts';
 

@@ -5,7 +5,7 @@ import { buildChangeReport } from '../../../agent/core/conf/change-report/change
 import { formatAsText } from '../../../agent/core/conf/change-report/text.ts';
 import { detectProgram, removeKey, removeNode, reviewChange, setValue } from '../../../agent/core/conf/index.ts';
 import type { ReviewFacts } from '../../../agent/core/conf/index.ts';
-import { createDocument, step } from '../../../renderer/configuration/document/document-state.ts';
+import { createDocument, step } from '../../../renderer/features/configuration/document/document-state.ts';
 import { confOf, factsOf, lineAt } from './sample-designs.ts';
 import { withQDevice } from './fenced-cluster.ts';
 

@@ -11,10 +11,16 @@ import { describeGuest } from '../../../agent/core/guests/details/describe-guest
 import { obstaclesOf } from '../../../agent/guests/gate/obstacles.ts';
 import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { mergeGuests, withHaState } from '../../../electron/host/drivers/agent/list-guests.ts';
-import * as devices from '../../../renderer/guests/hardware/devices.ts';
-import { jobChange, jobForm, jobProblems, newJobForm, retentionWords } from '../../../renderer/guests/jobs/job-form.ts';
-import { whyNot } from '../../../renderer/guests/why-not.ts';
-import { stateOf } from '../../../renderer/words/guest-facts.ts';
+import * as devices from '../../../renderer/features/guests/hardware/devices.ts';
+import {
+  jobChange,
+  jobForm,
+  jobProblems,
+  newJobForm,
+  retentionWords,
+} from '../../../renderer/features/guests/jobs/job-form.ts';
+import { whyNot } from '../../../renderer/features/guests/why-not.ts';
+import { stateOf } from '../../../renderer/shared/words/guest-facts.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 import { inventedResource } from '../../e2e/invented-ha.ts';
 

@@ -20,7 +20,7 @@ import { canRunOn } from '../../../agent/guests/ha/where-it-can-run.ts';
 import { mayBeInactive } from '../../../agent/guests/snapshots/disk-snapshots.ts';
 import { scsiControllers } from '../../../agent/guests/vm/disk-xml.ts';
 import type { Result } from '../../../agent/core/result.ts';
-import { destructionOf } from '../../../renderer/guests/destruction.ts';
+import { destructionOf } from '../../../renderer/features/guests/destruction.ts';
 
 const valueOf = <T>(result: Result<T, string>): T => (result.ok ? result.value : assert.fail(result.error));
 const errorOf = <T>(result: Result<T, string>): string => (result.ok ? assert.fail('it was accepted') : result.error);

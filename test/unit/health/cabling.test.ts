@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { readCabling } from '../../../agent/core/read-host/observation/read-cabling.ts';
 import { findCablingFaults } from '../../../agent/core/health/faults/cabling.ts';
 import type { Cabling } from '../../../agent/core/health/topology/cabling.ts';
-import { layOutCabling } from '../../../renderer/topology/cabling-layout.ts';
-import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
+import { layOutCabling } from '../../../renderer/features/topology/cabling-layout.ts';
+import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/features/topology/outcome.ts';
 import { bond, cablingOf, nic, routedMesh, vlan, wellCabled } from '../../e2e/invented-cabling.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readFailureLog } from '../../../agent/core/read-host/observation/failure-log.ts';
 import { listDueQuestions } from '../../../agent/core/read-host/observation/signs.ts';
-import { haVerdict, listSwitchedOff } from '../../../renderer/ha/ha-verdict.ts';
+import { haVerdict, listSwitchedOff } from '../../../renderer/features/ha/ha-verdict.ts';
 import { inventedHa, inventedResource } from '../../e2e/invented-ha.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 import { assessAnswers, listFaults, load } from './pacemaker-answers.ts';

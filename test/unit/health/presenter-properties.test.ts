@@ -13,7 +13,7 @@ import { findWorkloadFaults } from '../../../agent/core/health/presenter/workloa
 import { trayView } from '../../../electron/attention.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
-import { listLiveStates } from '../../../renderer/diagram/live-state.ts';
+import { listLiveStates } from '../../../renderer/features/diagram/live-state.ts';
 import { listRecordings, viewOfPhase } from '../../broken-states/recorded-views.ts';
 import type { Phase } from '../../broken-states/recording.ts';
 import { listStatusErrors } from '../../called-healthy.ts';

@@ -11,15 +11,15 @@ import { listProblems } from '../../../agent/core/health/presenter/problems.ts';
 import { findWorkloadFaults } from '../../../agent/core/health/presenter/workload-faults.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { listNodeStates } from '../../../renderer/configuration/canvas/diagram-state.ts';
-import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
-import { findLiveParts } from '../../../renderer/configuration/canvas/live-nodes.ts';
-import { withGuests } from '../../../renderer/health/with-guests.ts';
-import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
-import type { NodeState } from '../../../renderer/diagram/parts.ts';
-import { listLiveNodes } from '../../../renderer/topology/live-parts.ts';
-import { listChips } from '../../../renderer/topology/workload-chips.ts';
-import { standbyWords } from '../../../renderer/words/standby-words.ts';
+import { listNodeStates } from '../../../renderer/features/configuration/canvas/diagram-state.ts';
+import { draftRing } from '../../../renderer/features/configuration/canvas/draft-ring.ts';
+import { findLiveParts } from '../../../renderer/features/configuration/canvas/live-nodes.ts';
+import { withGuests } from '../../../renderer/features/health/with-guests.ts';
+import { nodeFacts } from '../../../renderer/features/diagram/node-facts.ts';
+import type { NodeState } from '../../../renderer/features/diagram/parts.ts';
+import { listLiveNodes } from '../../../renderer/features/topology/live-parts.ts';
+import { listChips } from '../../../renderer/features/topology/workload-chips.ts';
+import { standbyWords } from '../../../renderer/shared/words/standby-words.ts';
 import { findBrokenView, findHealthyView, listBrokenViews } from '../../broken-states/recorded-views.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
@@ -193,5 +193,5 @@ test('the page does not ask for the type of a cluster', () => {
     /\badopted\??\.(manager|tool)\b/.test(readFileSync(new URL(file, cwd), 'utf8')),
   );
   // The forecast of a join replays the rule of each tool for its votes.
-  assert.deepEqual(asking, ['join/gain.ts']);
+  assert.deepEqual(asking, ['features/join/gain.ts']);
 });

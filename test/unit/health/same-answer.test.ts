@@ -12,7 +12,7 @@ import { beginRollout } from '../../../agent/rollout/store.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { composeReport } from '../../../agent/rpc/report.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { examined, inventedCheckup } from '../../e2e/invented-checkup.ts';
 import { withCapabilities } from '../../e2e/invented-clusters.ts';
 import { memoryNode } from '../members/memory-node.ts';

@@ -10,9 +10,9 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
-import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
-import { quorumWords, readOnlyWords } from '../../../renderer/words/cluster-words.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
+import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/features/topology/outcome.ts';
+import { quorumWords, readOnlyWords } from '../../../renderer/shared/words/cluster-words.ts';
 import { inventedReport, withCapabilities } from '../../e2e/invented-clusters.ts';
 
 const FULL: StoreFault = { nodeId: 3, name: 'pve3', cause: 'its disk is full', step: 'free up space on that disk' };

@@ -9,9 +9,9 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
-import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
-import { resourceWords } from '../../../renderer/ha/ha-words.ts';
-import { withoutSilentNodes } from '../../../renderer/words/cluster-words.ts';
+import { haVerdict } from '../../../renderer/features/ha/ha-verdict.ts';
+import { resourceWords } from '../../../renderer/features/ha/ha-words.ts';
+import { withoutSilentNodes } from '../../../renderer/shared/words/cluster-words.ts';
 import { examined, inventedCheckup } from '../../e2e/invented-checkup.ts';
 import {
   inventedReport,

@@ -20,7 +20,7 @@ import { loadSettings } from '../../../electron/host/settings.ts';
 import { readKnownHosts, recordedTypes } from '../../../electron/host/ssh/known-hosts.ts';
 import { takeDown } from '../../../electron/lab/open.ts';
 import { labPaths, needState } from '../../../electron/lab/state.ts';
-import { draftKey, openDrafts } from '../../../renderer/drafts/drafts.ts';
+import { draftKey, openDrafts } from '../../../renderer/shared/drafts/drafts.ts';
 import { memoryNode } from '../members/memory-node.ts';
 import { storageOf } from '../page/browser-storage.ts';
 

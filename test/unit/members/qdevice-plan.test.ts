@@ -7,7 +7,7 @@ import { qdeviceSentences, withQDevice } from '../../../agent/changes/qdevice/pl
 import { couldBothHaveQuorum } from '../../../agent/core/conf/two-quorums.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { BUNDLED, type EngineKind } from '../../../agent/core/conf/engines.ts';
-import { whyQDevice, qdeviceWords } from '../../../renderer/words/qdevice-words.ts';
+import { whyQDevice, qdeviceWords } from '../../../renderer/shared/words/qdevice-words.ts';
 
 const conf = (count: number): string =>
   newConf({

@@ -8,7 +8,7 @@ import { after, describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../../electron/host/api.ts';
 import { leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import { removalSteps } from '../../../agent/changes/remove/remove-node.ts';
-import { runbook } from '../../../renderer/operation/runbook.ts';
+import { runbook } from '../../../renderer/features/operation/runbook.ts';
 import { FORMER_NODE } from '../adopted/former-node.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-runbook-'));

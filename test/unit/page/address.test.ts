@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fragmentOf, isAddress, linkOf, parseAddress } from '../../../renderer/routing/address.ts';
+import { fragmentOf, isAddress, linkOf, parseAddress } from '../../../renderer/shared/routing/address.ts';
 
 const file = { screen: 'files', rest: 'nodes/pve 1/a?b#c', cluster: 'lab:prod', query: { operation: 'op1' } } as const;
 

@@ -9,15 +9,15 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { configVersionOf, newConf, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import type { EndedApply, OpenedConf } from '../../../electron/host/api.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
-import { openDraft, type ConfDraft } from '../../../renderer/configuration/draft.ts';
+import { openDraft, type ConfDraft } from '../../../renderer/features/configuration/draft.ts';
 import {
   announced,
   findUndoable,
   overtakenOf,
   viewOf,
   type EditView,
-} from '../../../renderer/configuration/edit-state.ts';
-import { CONF_DRAFTS, openDrafts, type Drafts, type Stored } from '../../../renderer/drafts/drafts.ts';
+} from '../../../renderer/features/configuration/edit-state.ts';
+import { CONF_DRAFTS, openDrafts, type Drafts, type Stored } from '../../../renderer/shared/drafts/drafts.ts';
 
 const BASE = newConf({
   clusterName: 'c',

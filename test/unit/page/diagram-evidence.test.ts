@@ -8,9 +8,9 @@ import { known } from '../../../agent/core/health/observation/observation.ts';
 import type { KnetLink } from '../../../agent/core/tool-output/read-cmap.ts';
 import { findLinksInUse } from '../../../agent/core/read-host/observation/link-traffic.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
-import { listLiveLinks, listLiveNodes, listLivePorts } from '../../../renderer/topology/live-parts.ts';
-import { brokenIn } from '../../../renderer/words/member-links.ts';
+import { nodeFacts } from '../../../renderer/features/diagram/node-facts.ts';
+import { listLiveLinks, listLiveNodes, listLivePorts } from '../../../renderer/features/topology/live-parts.ts';
+import { brokenIn } from '../../../renderer/shared/words/member-links.ts';
 import { findHealthyView, listRecordings, viewOfPhase } from '../../broken-states/recorded-views.ts';
 import { wellCabled } from '../../e2e/invented-cabling.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
@@ -104,7 +104,7 @@ test('in every recorded broken state, only an online node has a live line', () =
 });
 
 test('a link has the same color in the app and in an export', () => {
-  const css = readFileSync(join(import.meta.dirname, '../../../renderer/design/tokens.css'), 'utf8');
+  const css = readFileSync(join(import.meta.dirname, '../../../renderer/shared/design/tokens.css'), 'utf8');
   const read = (name: string): string =>
     (new RegExp(`${name}: (.*);`).exec(css)?.[1] ?? '').replace(/^var\((.*)\)$/, (_, other: string) => read(other));
   assert.deepEqual(

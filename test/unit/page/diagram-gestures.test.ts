@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { diagnose, linksOf, model, parse, type ConfFacts } from '../../../agent/core/conf/index.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
-import { machinesOf, type Machine } from '../../../renderer/addresses/address-offers.ts';
-import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
+import { machinesOf, type Machine } from '../../../renderer/features/addresses/address-offers.ts';
+import { draftRing } from '../../../renderer/features/configuration/canvas/draft-ring.ts';
 import {
   describeDrop,
   findKeyGesture,
   planGesture,
   type Gesture,
-} from '../../../renderer/configuration/canvas/gestures.ts';
+} from '../../../renderer/features/configuration/canvas/gestures.ts';
 
 const FILE: ConfFacts = { dialect: 'corosync3', hasTree: false, running: null };
 const NODE: Gesture = { kind: 'add-node' };

@@ -12,10 +12,10 @@ import {
   withTyped,
 } from '../../../agent/core/conf/setting-edits.ts';
 import type { Result } from '../../../agent/core/result.ts';
-import { likeAddress } from '../../../renderer/addresses/address-offers.ts';
-import { draftRing, partsAt } from '../../../renderer/configuration/canvas/draft-ring.ts';
-import { votesWithout } from '../../../renderer/configuration/canvas/what-if.ts';
-import { versionNotes } from '../../../renderer/configuration/version-note.ts';
+import { likeAddress } from '../../../renderer/features/addresses/address-offers.ts';
+import { draftRing, partsAt } from '../../../renderer/features/configuration/canvas/draft-ring.ts';
+import { votesWithout } from '../../../renderer/features/configuration/canvas/what-if.ts';
+import { versionNotes } from '../../../renderer/features/configuration/version-note.ts';
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);
 const conf = (nodes: number, links = 2, transport = 'knet'): string =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { draftKey, openDrafts } from '../../../renderer/drafts/drafts.ts';
+import { draftKey, openDrafts } from '../../../renderer/shared/drafts/drafts.ts';
 import { storageOf } from './browser-storage.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

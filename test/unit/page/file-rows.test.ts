@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { TreeEntry } from '../../../electron/host/api.ts';
-import { PAGE, Rows, type PagedFolder } from '../../../renderer/files/rows.ts';
+import { PAGE, Rows, type PagedFolder } from '../../../renderer/features/files/rows.ts';
 
 const entry = (name: string, kind: TreeEntry['kind'] = 'file'): TreeEntry => ({
   name,

@@ -13,8 +13,8 @@ import {
   setOption,
   swapLines,
   switchRule,
-} from '../../../renderer/firewall/edit-text.ts';
-import { ruleWords } from '../../../renderer/words/firewall-words.ts';
+} from '../../../renderer/features/firewall/edit-text.ts';
+import { ruleWords } from '../../../renderer/shared/words/firewall-words.ts';
 
 const CLUSTER = `[OPTIONS]
 enable: 1

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import type { HostView } from '../../../electron/host/api.ts';
-import { machinesOf, offersFor, onlyCommonNetwork } from '../../../renderer/addresses/address-offers.ts';
+import { machinesOf, offersFor, onlyCommonNetwork } from '../../../renderer/features/addresses/address-offers.ts';
 
 const CONF = newConf({
   clusterName: 'c',

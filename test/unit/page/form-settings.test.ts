@@ -10,14 +10,14 @@ import {
   setValue,
   withDevice,
 } from '../../../agent/core/conf/index.ts';
-import { machinesOf } from '../../../renderer/addresses/address-offers.ts';
+import { machinesOf } from '../../../renderer/features/addresses/address-offers.ts';
 import {
   effectWords,
   nameOfSetting,
   originOf,
   situationOf,
-} from '../../../renderer/configuration/form/setting-words.ts';
-import { placeProblems, searchSettings, settingsOf } from '../../../renderer/configuration/form/settings.ts';
+} from '../../../renderer/features/configuration/form/setting-words.ts';
+import { placeProblems, searchSettings, settingsOf } from '../../../renderer/features/configuration/form/settings.ts';
 import { withSetting } from '../../../agent/core/conf/setting-edits.ts';
 
 const conf = (count: number, ...votes: readonly number[]): string =>

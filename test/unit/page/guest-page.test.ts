@@ -6,11 +6,11 @@ import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { newGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { typedOptions } from '../../../agent/core/guests/conf/typed-options.ts';
 import type { ClusterMember, GuestView, OperationView } from '../../../electron/host/api.ts';
-import { changedOptions, formOf } from '../../../renderer/guests/changed-options.ts';
-import { creation, SIZES, usualSize, type GuestChoice } from '../../../renderer/guests/create/new-guest.ts';
-import { byNode, doingNow, keepSame, matching, sorted, stateOf } from '../../../renderer/words/guest-facts.ts';
-import { volumesOf } from '../../../renderer/guests/images.ts';
-import { nodesByRoom } from '../../../renderer/guests/node-room.ts';
+import { changedOptions, formOf } from '../../../renderer/features/guests/changed-options.ts';
+import { creation, SIZES, usualSize, type GuestChoice } from '../../../renderer/features/guests/create/new-guest.ts';
+import { byNode, doingNow, keepSame, matching, sorted, stateOf } from '../../../renderer/shared/words/guest-facts.ts';
+import { volumesOf } from '../../../renderer/features/guests/images.ts';
+import { nodesByRoom } from '../../../renderer/features/guests/node-room.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 
 const shown = (...guests: readonly GuestView[]) => guests.map((guest) => ({ guest, state: stateOf(guest) }));

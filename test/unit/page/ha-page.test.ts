@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaRule } from '../../../electron/host/api.ts';
-import { fieldsOf, offeredAgents, USUAL_PARAMETERS } from '../../../renderer/ha/fence-fields.ts';
-import { faultsOf, fencingOf, formFor, withoutSecrets } from '../../../renderer/ha/fencing-form.ts';
-import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
-import { removalOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../../renderer/ha/ha-words.ts';
+import { fieldsOf, offeredAgents, USUAL_PARAMETERS } from '../../../renderer/features/ha/fence-fields.ts';
+import { faultsOf, fencingOf, formFor, withoutSecrets } from '../../../renderer/features/ha/fencing-form.ts';
+import { haVerdict } from '../../../renderer/features/ha/ha-verdict.ts';
+import { removalOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../../renderer/features/ha/ha-words.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 import { inventedHa, inventedResource as resource } from '../../e2e/invented-ha.ts';
 

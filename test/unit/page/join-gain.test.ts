@@ -4,7 +4,7 @@ import type { QuorumStatus } from '../../../electron/host/api.ts';
 import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
 import { DRIVERS } from '../../../electron/host/drivers/pick-driver.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
-import { gainOf } from '../../../renderer/join/gain.ts';
+import { gainOf } from '../../../renderer/features/join/gain.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 
 interface Given {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
-import { describeRollbacks, rollbackCause, whyVersionSkips } from '../../../renderer/apply/last-rollback.ts';
+import { describeRollbacks, rollbackCause, whyVersionSkips } from '../../../renderer/features/apply/last-rollback.ts';
 
 const BEFORE = `logging {
   debug: off

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
-import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
-import { findLinkFaults } from '../../../renderer/configuration/canvas/live-links.ts';
-import { describeLinkFault } from '../../../renderer/words/member-links.ts';
+import { draftRing } from '../../../renderer/features/configuration/canvas/draft-ring.ts';
+import { findLinkFaults } from '../../../renderer/features/configuration/canvas/live-links.ts';
+import { describeLinkFault } from '../../../renderer/shared/words/member-links.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);

@@ -11,11 +11,15 @@ import {
   step,
   textToSave,
   type LocalDocument,
-} from '../../../renderer/configuration/document/document-state.ts';
-import { decodeFile, describeFormat, encodeFile } from '../../../renderer/configuration/document/file-format.ts';
-import { documentOf, draftOf } from '../../../renderer/configuration/document/stored-document.ts';
-import { draftKey, openDrafts } from '../../../renderer/drafts/drafts.ts';
-import { copiedText } from '../../../renderer/editor/copied-text.ts';
+} from '../../../renderer/features/configuration/document/document-state.ts';
+import {
+  decodeFile,
+  describeFormat,
+  encodeFile,
+} from '../../../renderer/features/configuration/document/file-format.ts';
+import { documentOf, draftOf } from '../../../renderer/features/configuration/document/stored-document.ts';
+import { draftKey, openDrafts } from '../../../renderer/shared/drafts/drafts.ts';
+import { copiedText } from '../../../renderer/shared/editor/copied-text.ts';
 import { storageOf } from './browser-storage.ts';
 
 const PCS = 'totem {\n  version: 2\n  token: 1000\n}\n';
@@ -214,7 +218,7 @@ describe('the stored document', () => {
   });
 
   test('of release d93dd647 opens with its edit', () => {
-    // Written by renderer/drafts/drafts.ts of that release, with the arguments that its editor passes.
+    // Written by renderer/shared/drafts/drafts.ts of that release, with the arguments that its editor passes.
     const fixture = new URL('../../fixtures/formats/d93dd647/local-file.json', import.meta.url);
     const stored = JSON.parse(readFileSync(fixture, 'utf8')) as Record<string, string>;
     const [document] = openDrafts(storageOf(stored), () => 1_798_700_000_000)

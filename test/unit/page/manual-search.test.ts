@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSources } from '../../../agent/cli/manual/manual.ts';
-import { htmlPage, type Product } from '../../../renderer/help/manual-plugin.ts';
-import { listPassages, searchManual, type Passage } from '../../../renderer/help/manual-search.ts';
+import { htmlPage, type Product } from '../../../renderer/features/help/manual-plugin.ts';
+import { listPassages, searchManual, type Passage } from '../../../renderer/features/help/manual-search.ts';
 
 const QUERIES: Readonly<Record<string, string>> = {
   'change-address': `change ip address; changing the IP of a cluster node; move cluster to a new subnet; new ip range for all nodes

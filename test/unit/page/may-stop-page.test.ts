@@ -5,7 +5,7 @@ import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import type { AdoptedCluster, GuestView, OperationView, StopDetails } from '../../../electron/host/api.ts';
 import { readProxmox } from '../../../electron/host/drivers/proxmox/may-stop.ts';
-import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 

@@ -1,7 +1,7 @@
 /** Tests that the end of a long name stays visible. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partsOfName } from '../../../renderer/ui/name-parts.ts';
+import { partsOfName } from '../../../renderer/shared/ui/name-parts.ts';
 
 const parts = (name: string): string => Object.values(partsOfName(name)).join('|');
 

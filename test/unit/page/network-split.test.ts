@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import type { Reader } from '../../../agent/core/conf/voting.ts';
-import { draftRing } from '../../../renderer/configuration/canvas/draft-ring.ts';
-import { describeSplit } from '../../../renderer/configuration/canvas/split-verdict.ts';
-import { splitNetwork, votesWithout } from '../../../renderer/configuration/canvas/what-if.ts';
+import { draftRing } from '../../../renderer/features/configuration/canvas/draft-ring.ts';
+import { describeSplit } from '../../../renderer/features/configuration/canvas/split-verdict.ts';
+import { splitNetwork, votesWithout } from '../../../renderer/features/configuration/canvas/what-if.ts';
 
 const COROSYNC: Reader = { dialect: 'corosync3', hasTree: false };
 const AGENT: Reader = { dialect: 'corosync3', hasTree: true };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../../electron/host/api.ts';
-import { remediesOf, shownSteps } from '../../../renderer/operation/steps.ts';
+import { remediesOf, shownSteps } from '../../../renderer/features/operation/steps.ts';
 
 type Step = OperationView['steps'][number];
 const step = (id: string, state: Step['state'], more: Partial<Step> = {}): Step => ({

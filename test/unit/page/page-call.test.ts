@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { useCall } from '../../../renderer/connection/call.ts';
+import { useCall } from '../../../renderer/shared/connection/call.ts';
 
 test('after a call ends, the newest of the choices made meanwhile runs, and the others never do', async () => {
   const call = useCall();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { find } from '../../../renderer/palette/match.ts';
-import type { Findable } from '../../../renderer/palette/match.ts';
+import { find } from '../../../renderer/features/palette/match.ts';
+import type { Findable } from '../../../renderer/features/palette/match.ts';
 
 const nodes = [1, 2, 3, 10, 30].map((node) => ({ text: `pve${node}`, also: `10.10.10.${node} 10.10.20.${node}` }));
 const settings = [

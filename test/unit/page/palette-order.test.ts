@@ -1,8 +1,8 @@
 /** Tests that the palette lists the most likely command first. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { find } from '../../../renderer/palette/match.ts';
-import { type Group, inGroups } from '../../../renderer/palette/order.ts';
+import { find } from '../../../renderer/features/palette/match.ts';
+import { type Group, inGroups } from '../../../renderer/features/palette/order.ts';
 
 const entry = (group: Group, text: string, also = ''): { group: Group; text: string; also: string } => ({
   group,

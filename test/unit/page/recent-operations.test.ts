@@ -1,8 +1,8 @@
 /** The operations that the bar below the page shows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stepLine } from '../../../renderer/operation/steps.ts';
-import { recent, type Dated } from '../../../renderer/stores/recent-operations.ts';
+import { stepLine } from '../../../renderer/features/operation/steps.ts';
+import { recent, type Dated } from '../../../renderer/shared/stores/recent-operations.ts';
 
 const MINUTE = 60_000;
 const all = [

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStorageContent, readStorageResources } from '../../../electron/host/drivers/proxmox/storages.ts';
-import { placesOf, readChecksum, shownStorages } from '../../../renderer/storage/storage-facts.ts';
-import { changedOptions, formOf } from '../../../renderer/storage/storage-form.ts';
+import { placesOf, readChecksum, shownStorages } from '../../../renderer/features/storage/storage-facts.ts';
+import { changedOptions, formOf } from '../../../renderer/features/storage/storage-form.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 // The fields are those of extract_storage_stats in PVE/API2Tools.pm of pve-manager.

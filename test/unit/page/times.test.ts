@@ -1,7 +1,7 @@
 /** Tests how the page writes times. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clockTime, moment, momentWords, shortDate, wholeTime } from '../../../renderer/words/time.ts';
+import { clockTime, moment, momentWords, shortDate, wholeTime } from '../../../renderer/shared/words/time.ts';
 
 const evening = new Date(2026, 11, 24, 19, 43, 5).getTime();
 

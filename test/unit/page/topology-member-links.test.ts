@@ -5,7 +5,7 @@ import type { LinkStatus } from '../../../agent/core/engine/engine.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { ClusterMember } from '../../../electron/host/api.ts';
 import { memberLinks } from '../../../electron/host/fleet/member-links.ts';
-import { brokenPairs, linkNames, linkWords } from '../../../renderer/words/member-links.ts';
+import { brokenPairs, linkNames, linkWords } from '../../../renderer/shared/words/member-links.ts';
 
 interface Seen {
   readonly from: number;

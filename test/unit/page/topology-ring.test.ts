@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { partsOf } from '../../../renderer/topology/islands.ts';
-import { nodeFacts } from '../../../renderer/diagram/node-facts.ts';
-import { brokenIn } from '../../../renderer/words/member-links.ts';
-import { outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
+import { partsOf } from '../../../renderer/features/topology/islands.ts';
+import { nodeFacts } from '../../../renderer/features/diagram/node-facts.ts';
+import { brokenIn } from '../../../renderer/shared/words/member-links.ts';
+import { outcomeOf, survivals } from '../../../renderer/features/topology/outcome.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 
 function shown(cluster: Omit<InventedCluster, 'name'>): ClusterView {

@@ -1,7 +1,7 @@
 /** Long names of nodes stay different when they are shortened. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shortNames } from '../../../renderer/diagram/short-names.ts';
+import { shortNames } from '../../../renderer/features/diagram/short-names.ts';
 
 const short = (names: readonly string[], most: number): string[] => [...shortNames(names, most).values()];
 

@@ -5,7 +5,7 @@ import type { NodeReport, OpenApply } from '../../../agent/rpc/api.ts';
 import type { ApplyCheck, ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
-import { isOnTrial, trialDecision, trialEndWords, trialStory } from '../../../renderer/words/trial-words.ts';
+import { isOnTrial, trialDecision, trialEndWords, trialStory } from '../../../renderer/shared/words/trial-words.ts';
 import { inventedReport, withCapabilities, type InventedCluster } from '../../e2e/invented-clusters.ts';
 
 const APPLY: OpenApply = {

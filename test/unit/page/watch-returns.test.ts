@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nextTick, reactive } from 'vue';
-import { watchReturns } from '../../../renderer/apply/watch-returns.ts';
+import { watchReturns } from '../../../renderer/features/apply/watch-returns.ts';
 
 /** Starts with nodes 2 and 3 off. The returned function applies a change, and resolves to the number of `onReturn` calls so far. */
 function watchTwoAbsentNodes() {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView, HostEvent, Task } from '../../../electron/host/api.ts';
-import { listEntries, type ActivityFilter } from '../../../renderer/activity/entries.ts';
-import { labelScreen, listScreens } from '../../../renderer/routing/screens.ts';
+import { listEntries, type ActivityFilter } from '../../../renderer/features/activity/entries.ts';
+import { labelScreen, listScreens } from '../../../renderer/shared/routing/screens.ts';
 import { findHealthyView } from '../../broken-states/recorded-views.ts';
 
 test('a cluster gets only the pages that its type supports', () => {

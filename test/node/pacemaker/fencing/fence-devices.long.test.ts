@@ -18,7 +18,7 @@ import { fencingTimes } from '../../../../agent/core/conf/watchdogs/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../../../agent/pacemaker/run-command.ts';
 import { deviceXml } from '../../../../agent/pacemaker/written.ts';
-import { fieldsOf, USUAL_PARAMETERS } from '../../../../renderer/ha/fence-fields.ts';
+import { fieldsOf, USUAL_PARAMETERS } from '../../../../renderer/features/ha/fence-fields.ts';
 import { confOf } from '../../../unit/ha/sbd-cluster.ts';
 import { whyNoNamespaces } from '../../namespaces.ts';
 

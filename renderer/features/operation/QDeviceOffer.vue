@@ -1,0 +1,55 @@
+<script setup lang="ts">
+import { computed } from 'vue';
+import { useDialogs } from '../../shared/stores/dialogs.ts';
+import { useFleet } from '../../shared/stores/fleet.ts';
+import Banner from '../../shared/ui/Banner.vue';
+import Button from '../../shared/ui/Button.vue';
+import { acceptsChanges } from '../../shared/words/procedure-words.ts';
+import { whyQDevice } from '../../shared/words/qdevice-words.ts';
+
+/** Offered when a join has made the number of nodes even. */
+const { clusterId, operationId } = defineProps<{
+  clusterId: string;
+  operationId: string;
+  /** Only the button, for a place of one line. */
+  brief?: boolean;
+}>();
+const fleet = useFleet();
+const dialogs = useDialogs();
+const why = computed(() => {
+  const cluster = fleet.clusters.find(({ id }) => id === clusterId);
+  if (
+    cluster === undefined ||
+    !acceptsChanges(cluster) ||
+    cluster.trial !== undefined ||
+    fleet.operation(operationId)?.state !== 'done'
+  )
+    return null;
+  return whyQDevice(cluster);
+});
+</script>
+
+<template>
+  <Button
+    v-if="why !== null && brief"
+    size="s"
+    :title="why"
+    data-testid="witness-offer"
+    @click="dialogs.open({ kind: 'add-witness', clusterId })"
+  >
+    Add a QDevice…
+  </Button>
+  <Banner v-else-if="why !== null" tone="accent" class="offer" data-testid="witness-offer">
+    {{ why }}
+    <template #action>
+      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">Add a QDevice…</Button>
+    </template>
+  </Banner>
+</template>
+
+<style scoped>
+.offer {
+  align-items: center;
+  margin-top: var(--gap-4);
+}
+</style>

@@ -1,0 +1,35 @@
+<script setup lang="ts">
+import { computed } from 'vue';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import { useHaState } from '../ha/ha-state.ts';
+import { hasError } from '../ha/ha-words.ts';
+import { goTo } from '../../shared/routing/route.ts';
+import { useDialogs } from '../../shared/stores/dialogs.ts';
+import Button from '../../shared/ui/Button.vue';
+
+/** Offers to clear the errors that keep HA from starting these resources. Without an error a rule or a setting stops one, which HA's page shows. */
+const { cluster, ids } = defineProps<{ cluster: ClusterView; ids: readonly string[] }>();
+
+const { state } = useHaState(cluster.id);
+const failed = computed(() =>
+  ids.filter((id) => state.value?.resources.some((one) => one.id === id && hasError(one, cluster.capabilities))),
+);
+
+function clear(name: string): void {
+  const ask = { kind: 'clear', about: { name, title: name } } as const;
+  useDialogs().open({ kind: 'ha', clusterId: cluster.id, ask });
+}
+</script>
+
+<template>
+  <div class="row-2 wraps">
+    <Button v-for="id in failed" :key="id" size="s" @click="clear(id)">Clear error for {{ id }}…</Button>
+    <Button
+      v-if="failed.length < ids.length"
+      size="s"
+      @click="goTo({ screen: 'guests', rest: 'ha', cluster: cluster.id })"
+    >
+      Show HA
+    </Button>
+  </div>
+</template>

@@ -1,0 +1,168 @@
+/** The actions for a node: its menu on the ring and in the list, and the palette's. */
+import {
+  Copy,
+  Gauge,
+  Network,
+  PencilLine,
+  Power,
+  RotateCw,
+  ScrollText,
+  Skull,
+  Split,
+  Unplug,
+  Wrench,
+} from '@lucide/vue';
+import type { ClusterMember, ClusterView } from '../../../electron/host/api.ts';
+import { backend } from '../../shared/connection/backend.ts';
+import { consoleEntries } from '../console/console-menu.ts';
+import { copyAddressEntry } from '../../shared/ui/copy-address.ts';
+import { rollingEntries } from '../rolling/planning.ts';
+import { goTo } from '../../shared/routing/route.ts';
+import { useDialogs } from '../../shared/stores/dialogs.ts';
+import { useFleet } from '../../shared/stores/fleet.ts';
+import { useToasts } from '../../shared/stores/toasts.ts';
+import type { MenuEntry } from '../../shared/ui/Menu.vue';
+import { disabledBecause, procedureEntries } from '../../shared/ui/procedure-entry.ts';
+import { canRemove } from '../../shared/words/cluster-words.ts';
+import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
+import { offEntries } from './off-menu.ts';
+import { toggleFailed, whatIf } from './what-if.ts';
+import { standbyWords } from '../../shared/words/standby-words.ts';
+
+export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEntry[] {
+  const { addresses, name, nodeId, hostId, state, status, maintenanceMs } = member;
+  const dialogs = useDialogs();
+  const toasts = useToasts();
+  const host = useFleet().host(hostId);
+  const isFailing = whatIf.value?.nodeIds.includes(nodeId) === true;
+  const isConnected = host?.connection.kind === 'connected';
+  const simulate: MenuEntry = {
+    kind: 'item',
+    text: `Simulate failure of ${name}`,
+    icon: Skull,
+    chosen: isFailing,
+    isOnCanvas: true,
+    ...(cluster.facts.lacksVotes && { disabled: true, why: 'The votes are unknown.' }),
+    run: () => {
+      toggleFailed(nodeId);
+      goTo({ screen: 'topology', rest: '', cluster: cluster.id });
+    },
+  };
+  const copies = addresses.map(({ address, link }): MenuEntry => ({
+    kind: 'item',
+    text: `Copy ${address}`,
+    icon: Copy,
+    note: addresses.length > 1 ? `link ${link}` : '',
+    run: () => void toasts.attempt('Could not copy the address', () => navigator.clipboard.writeText(address)),
+  }));
+  if (!cluster.capabilities.isLive)
+    return [{ kind: 'label', text: name }, ...copies, ...(status.isOut ? [] : [simulate])];
+  const ofHost: MenuEntry[] =
+    host === null
+      ? []
+      : [
+          ...(isConnected ? consoleEntries(host) : []),
+          {
+            kind: 'item',
+            text: 'Show events',
+            icon: ScrollText,
+            run: () =>
+              goTo({ screen: 'timeline', rest: 'activity', cluster: cluster.id, query: { node: host.host.name } }),
+          },
+        ];
+  const ofRing: MenuEntry[] = !status.isOut
+    ? [
+        {
+          kind: 'item',
+          text: 'Check shutdown safety…',
+          icon: Power,
+          testId: 'menu-may-stop',
+          run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
+        },
+        simulate,
+      ]
+    : [];
+  const ofAgent: MenuEntry[] =
+    !cluster.capabilities.changeEngine || !isConnected
+      ? []
+      : [
+          {
+            kind: 'item',
+            text: 'Restart cluster engine…',
+            icon: RotateCw,
+            testId: 'menu-restart-engine',
+            disabled: cluster.apply !== null,
+            run: () => dialogs.open({ kind: 'restart-engine', clusterId: cluster.id, nodeId }),
+          },
+        ];
+  const mode = standbyWords(cluster).name;
+  const standby: MenuEntry[] =
+    host === null
+      ? []
+      : [
+          {
+            kind: 'item',
+            icon: Wrench,
+            testId: 'menu-maintenance',
+            disabled: cluster.adopted?.readOnly !== undefined,
+            ...(member.standby?.isForeign === true && { disabled: true, note: 'set in Pacemaker' }),
+            text: maintenanceMs === null ? `Put in ${mode}…` : `End ${mode}`,
+            run: () =>
+              maintenanceMs === null
+                ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
+                : void toasts.attempt(`Could not end ${mode}`, () => backend.setStandby(cluster.id, nodeId, false)),
+          },
+        ];
+  return [
+    { kind: 'label', text: name },
+    {
+      kind: 'item',
+      text: 'Open node page',
+      icon: Gauge,
+      testId: 'menu-node-page',
+      run: () => goTo({ screen: 'node', rest: name, cluster: cluster.id }),
+    },
+    ...copies,
+    copyAddressEntry({ screen: 'topology', rest: name, cluster: cluster.id }),
+    ...ofHost,
+    ...ofRing,
+    { kind: 'line' },
+    ...standby,
+    ...offEntries(cluster, member),
+    ...rollingEntries(cluster, name),
+    ...ofAgent,
+    ...procedureEntries(cluster, 'addressChange', {
+      kind: 'item',
+      text: 'Change address…',
+      icon: Network,
+      ...disabledBecause(whyNotReconfigure(cluster)),
+      testId: 'menu-change-address',
+      run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'node', nodeId } }),
+    }),
+    ...procedureEntries(cluster, 'rename', {
+      kind: 'item',
+      text: 'Rename…',
+      icon: PencilLine,
+      ...disabledBecause(whyNotReconfigure(cluster) ?? (state === 'member' ? null : `${name} is offline.`)),
+      run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
+    }),
+    ...procedureEntries(cluster, 'separation', {
+      kind: 'item',
+      text: `Separate ${name} without reinstalling…`,
+      icon: Split,
+      danger: true,
+      ...disabledBecause(cluster.adopted?.readOnly ?? (isConnected ? null : `${name} is not connected.`)),
+      testId: 'menu-separate-node',
+      run: () => dialogs.open({ kind: 'separate-node', clusterId: cluster.id, nodeId }),
+    }),
+    {
+      kind: 'item',
+      text: `Remove ${name} from ${cluster.name}…`,
+      icon: Unplug,
+      danger: true,
+      disabled: !canRemove(cluster),
+      testId: 'menu-remove-node',
+      run: () => dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId }),
+    },
+  ];
+}
