@@ -129,7 +129,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     );
   // The file is in /run: a reboot restarts the QDevice client anyway, so no restart is pending afterwards.
   const pendingQDeviceFile = join(layout.run, 'qdevice-pending-settings');
-  const witness = openQDeviceClient({
+  const qdevice = openQDeviceClient({
     services,
     tree,
     monotonic,
@@ -163,7 +163,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     log,
     disk: trialDisk(layout),
     repaired: repairedConfStore(layout),
-    witness,
+    qdevice,
     stack: openStack(layout, services, kind),
     instant,
     engine: {

@@ -50,13 +50,13 @@ export function formatStatus(status: EngineStatus, date: Date): string {
 }
 
 function membership(status: EngineStatus): string {
-  const { witness } = status.quorum;
+  const { witness: qdevice } = status.quorum;
   const rows = present(status).map((member): Row => [hex(member.nodeId), member.votes, shown(member)]);
-  if (witness === undefined || witness.votes === 0) return table(rows);
-  const contacts = new Map(witness.members.map((one) => [one.nodeId, one]));
+  if (qdevice === undefined || qdevice.votes === 0) return table(rows);
+  const contacts = new Map(qdevice.members.map((one) => [one.nodeId, one]));
   const device = present(status).map(({ nodeId }) => deviceFlags(contacts.get(nodeId)));
-  const isCounted = witness.members.some(({ votes }) => votes);
-  return table([...rows, [hex(0), isCounted ? witness.votes : 0, 'Qdevice']], [...device, '']);
+  const isCounted = qdevice.members.some(({ votes }) => votes);
+  return table([...rows, [hex(0), isCounted ? qdevice.votes : 0, 'Qdevice']], [...device, '']);
 }
 
 /** Alive, votes, master wins: corosync-quorumtool(8). */

@@ -44,13 +44,13 @@ function nameOf({ members }: EngineStatus, node: number): string {
 }
 
 function voteMetrics(status: EngineStatus): Metric[] {
-  const { expectedVotes, highestExpected, quorum, totalVotes, witness } = status.quorum;
+  const { expectedVotes, highestExpected, quorum, totalVotes, witness: qdevice } = status.quorum;
   const votes = status.members
     .filter(({ state }) => state === 'member')
     .map((one): Sample => [{ node_id: one.nodeId, node: nameOf(status, one.nodeId), local: one.local }, one.votes]);
-  const contact = witness?.members.find(({ nodeId }) => nodeId === status.localNode);
+  const contact = qdevice?.members.find(({ nodeId }) => nodeId === status.localNode);
   // A QDevice that rests has no votes to give, which is no fault.
-  const needed = witness === undefined || witness.votes === 0 ? [] : [contact?.votes === true ? witness.votes : 0];
+  const needed = qdevice === undefined || qdevice.votes === 0 ? [] : [contact?.votes === true ? qdevice.votes : 0];
   return [
     gauge('ha_cluster_corosync_member_votes', 'The votes that each member contributes to the current quorum.', [
       ...votes,

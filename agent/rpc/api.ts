@@ -231,12 +231,12 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
   /** Says what a QDevice at this address would do, and changes nothing. Rejects when it is not possible. */
-  planWitness(request: QDeviceRequest): Promise<QDevicePlan>;
-  /** Answers what the QDevice's host has told first. Its own answer then is part of `addWitness`. */
-  greetWitness(request: QDeviceRequest & { readonly greeting: string }): Promise<string>;
+  planQDevice(request: QDeviceRequest): Promise<QDevicePlan>;
+  /** Answers what the QDevice's host has told first. Its own answer then is part of `addQDevice`. */
+  greetQDevice(request: QDeviceRequest & { readonly greeting: string }): Promise<string>;
   /** Resolves when the QDevice votes for every node. After a failure every node rolls back. */
-  addWitness(operation: string, request: AddQDeviceRequest): Promise<void>;
-  removeWitness(operation: string, author: string): Promise<void>;
+  addQDevice(operation: string, request: AddQDeviceRequest): Promise<void>;
+  removeQDevice(operation: string, author: string): Promise<void>;
   /** Says what another address, link or name would take, and changes nothing. Rejects when it is not possible. */
   planLiveChange(request: LiveRequest): Promise<LivePlan>;
   /** Resolves when every node has taken the change and it works. After a failure every node has its old state again. */

@@ -62,11 +62,11 @@ const CALL_EFFECTS: CallEffects = {
   planMove: gated('plan'),
   dependents: READS,
   moveEngine: RECORDS_ITSELF,
-  planWitness: gated('plan'),
-  // The first half of addWitness, whose rollout is the task.
-  greetWitness: gated('start'),
-  addWitness: RECORDS_ITSELF,
-  removeWitness: RECORDS_ITSELF,
+  planQDevice: gated('plan'),
+  // The first half of addQDevice, whose rollout is the task.
+  greetQDevice: gated('start'),
+  addQDevice: RECORDS_ITSELF,
+  removeQDevice: RECORDS_ITSELF,
   planLiveChange: gated('plan'),
   changeLive: RECORDS_ITSELF,
   confHistory: READS,

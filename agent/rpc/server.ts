@@ -47,7 +47,7 @@ import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../chan
 import { readPlan } from '../core/probe/plan.ts';
 import type { HostReport } from '../core/probe/report.ts';
 import { takePart } from '../probe/take-part.ts';
-import { addWitness, greetWitness, planWitness, removeWitness } from '../changes/qdevice/set-up.ts';
+import { addQDevice, greetQDevice, planQDevice, removeQDevice } from '../changes/qdevice/set-up.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { restartEngine } from '../changes/engine/restart-engine.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
@@ -271,12 +271,12 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     },
     moveEngine: (operation, request) =>
       change(operation, async (watcher) => void (await moveEngine(node, request, watcher))),
-    planWitness: (request) => planWitness(node, request),
-    greetWitness: (request) => greetWitness(node, request),
-    addWitness: (operation, request) =>
-      change(operation, async (watcher) => void (await addWitness(node, request, watcher))),
-    removeWitness: (operation, author) =>
-      change(operation, async (watcher) => void (await removeWitness(node, author, watcher))),
+    planQDevice: (request) => planQDevice(node, request),
+    greetQDevice: (request) => greetQDevice(node, request),
+    addQDevice: (operation, request) =>
+      change(operation, async (watcher) => void (await addQDevice(node, request, watcher))),
+    removeQDevice: (operation, author) =>
+      change(operation, async (watcher) => void (await removeQDevice(node, author, watcher))),
     planLiveChange: (request) => planLiveChange(node, request),
     changeLive: (operation, request) =>
       change(operation, async (watcher) => void (await changeLive(node, request, watcher))),

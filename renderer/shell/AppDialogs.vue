@@ -149,13 +149,13 @@ const dialogs = useDialogs();
       @close="dialogs.close()"
     />
     <SetUpQDeviceDialog
-      v-else-if="dialogs.current.kind === 'add-witness'"
+      v-else-if="dialogs.current.kind === 'add-qdevice'"
       :typed="dialogs.current.typed ?? null"
       :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
     <RemoveQDeviceDialog
-      v-else-if="dialogs.current.kind === 'remove-witness'"
+      v-else-if="dialogs.current.kind === 'remove-qdevice'"
       :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />

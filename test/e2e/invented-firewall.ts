@@ -56,7 +56,7 @@ export function inventedFirewall(
   const around = ({ members }: ClusterView): Surroundings => ({
     nodes: members.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
     isWitness: false,
-    witnesses: [],
+    qdevices: [],
     clusterPorts: [{ first: 5405, last: 5412 }],
     sshPorts: [22],
     loggedIn: [{ from: LOGGED_IN_FROM, leftS: 3600 }],

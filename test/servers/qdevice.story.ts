@@ -12,7 +12,7 @@ let home = m1;
 let other = m2;
 const startOfService = (): Promise<string> => home.run('systemctl is-active work; systemctl show -P InvocationID work');
 
-scene('two nodes and a witness put a service under HA', async () => {
+scene('two nodes and a QDevice put a service under HA', async () => {
   await servers('up', '3');
   await onEach(NODES, (node) =>
     node.write('/etc/systemd/system/work.service', '[Service]\nExecStart=sleep infinity\n'),
@@ -42,7 +42,7 @@ scene('a node that is cut off resets, and the other takes its service over', asy
   assertResets([home, other], [0, 1]);
 });
 
-scene('the loss of the witness resets nobody, and stops nothing', async () => {
+scene('the loss of the QDevice resets nobody, and stops nothing', async () => {
   const started = await startOfService();
   await servers('power-off', m3.number);
   const away = sleep(QDEVICE_AWAY_MS);

@@ -1,6 +1,6 @@
 /**
  * `npm run sim -- --seeds N --nodes K [--seed S]`: runs the ring in the simulator, and with `--paths` on broken paths. The replicas
- * above it run with `--replica`, with a QDevice (`--witness`), or with rules by which less than a majority goes on (`--rules`), or
+ * above it run with `--replica`, with a QDevice (`--qdevice`), or with rules by which less than a majority goes on (`--rules`), or
  * with a forced quorum (`--forced`). The first breach of an invariant ends a seed. With `--seed` the trace before it is printed.
  */
 import { parseArgs } from 'node:util';
@@ -22,7 +22,7 @@ const KINDS = {
   replica: (seed: number, nodes: number, trace: Trace): Breach =>
     replicaWeather(replicaPlanOf(seed, nodes), trace).breach,
   rules: (seed: number, nodes: number, trace: Trace): Breach => replicaWeather(rulesPlanOf(seed, nodes), trace).breach,
-  witness: (seed: number, nodes: number, trace: Trace): Breach =>
+  qdevice: (seed: number, nodes: number, trace: Trace): Breach =>
     qdeviceWeather(qdevicePlanOf(seed, nodes), trace).breach,
 };
 
@@ -35,7 +35,7 @@ const { values } = parseArgs({
     paths: { type: 'boolean', default: false },
     replica: { type: 'boolean', default: false },
     rules: { type: 'boolean', default: false },
-    witness: { type: 'boolean', default: false },
+    qdevice: { type: 'boolean', default: false },
     /** The first of `seeds`. */
     from: { type: 'string', default: '1' },
     /** Lines of the trace to print before the breach; 0 for all. */
@@ -44,7 +44,7 @@ const { values } = parseArgs({
 });
 
 const nodes = Number(values.nodes);
-const kind = (['forced', 'paths', 'replica', 'rules', 'witness'] as const).find((name) => values[name]);
+const kind = (['forced', 'paths', 'replica', 'rules', 'qdevice'] as const).find((name) => values[name]);
 const again = `npm run sim -- ${kind === undefined ? '' : `--${kind} `}--nodes ${nodes}`;
 const play = (seed: number, trace: Trace): Breach =>
   kind === undefined ? weather(planOf(seed, nodes), trace) : KINDS[kind](seed, nodes, trace);

@@ -169,7 +169,7 @@ export const HA: Dependent = {
     }),
     // Pacemaker ends with a Corosync that has failed, and this restart is the repair.
     restart: underHa((_change, ha) => (ha.seen === null ? [] : needsPause('Corosync restarts', ha))),
-    witness: underHa(({ host }, ha, { status }) =>
+    qdevice: underHa(({ host }, ha, { status }) =>
       host !== null || status.members.filter(({ votes }) => votes > 0).length >= 3
         ? []
         : tooFewVotes(ha, 'Without the QDevice', 'Add a third node first.'),
@@ -209,7 +209,7 @@ export const FENCE_DEVICES: Dependent = {
   to: {
     // A device has an address of its own, which is none of the ring.
     ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'key', 'rename-cluster'),
-    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    ...unconcernedBy('restart', 'upgrade', 'qdevice'),
     // HA answers for these edits.
     ...unconcernedBy('edit-nodes'),
     join: withDevices<'join'>(async ({ names }, ha, facts) =>
@@ -261,7 +261,7 @@ export const SBD: Dependent = {
   title: 'sbd',
   to: {
     // "conf" answers for these, by their effect on the votes and the timeouts.
-    ...unconcernedBy('addresses', 'edit-nodes', 'remove', 'rename-cluster', 'witness'),
+    ...unconcernedBy('addresses', 'edit-nodes', 'remove', 'rename-cluster', 'qdevice'),
     // An upgrade leaves Corosync running.
     ...unconcernedBy('upgrade'),
     conf: async (step, facts) => {

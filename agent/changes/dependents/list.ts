@@ -81,7 +81,7 @@ const GUESTS: Dependent = {
   title: 'Guests',
   to: {
     // A migration looks up the addresses of its target each time.
-    ...unconcernedBy('addresses', 'bridge', 'join', 'key', 'witness'),
+    ...unconcernedBy('addresses', 'bridge', 'join', 'key', 'qdevice'),
     // They keep running, and the tree may not answer while the engine is broken.
     ...unconcernedBy('restart'),
     conf: (step, facts) => (step.restarts ? guestsStayUp(step, facts) : []),
@@ -133,7 +133,7 @@ const QDEVICE: Dependent = {
   title: 'QDevice',
   to: {
     // It knows the nodes by their ids, and has a key of its own. The nodes call it by their routes, not on a link.
-    ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'witness'),
+    ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'qdevice'),
     join: withQDevice(({ names }, host) =>
       follows(
         `The credentials for ${host} are installed on ${listed(names)}. A QDevice is inactive while the number of votes is odd.`,
@@ -218,7 +218,7 @@ const NODE_FIREWALL: Dependent = {
       ),
     dissolve: (_change, facts) => leavingFirewall(facts, allNames(facts.status)),
     'leave-alone': (_change, facts) => leavingFirewall(facts, [facts.self]),
-    witness: ({ host }, facts) =>
+    qdevice: ({ host }, facts) =>
       host === null ? [] : ifFirewall(facts, `The firewall allows the nodes to reach ${host}.`),
     'rename-node': async ({ from }, { text }) =>
       (await text(`nodes/${from}/host.fw`)) === ''
@@ -247,7 +247,7 @@ const GUEST_FIREWALL: Dependent = {
   to: {
     // Its files belong to the numbers of guests, and each node loads them for those that it runs.
     ...unconcernedBy('bridge', 'conf', 'edit-nodes', 'engine', 'join', 'key', 'rename-cluster', 'rename-node'),
-    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    ...unconcernedBy('restart', 'upgrade', 'qdevice'),
     addresses: ({ changes }, facts) => oldAddressesIn(facts, true, changes),
     remove: ({ nodes }, facts) =>
       leavingGuestFirewalls(
@@ -285,7 +285,7 @@ const BACKUP_JOBS: Dependent = {
   to: {
     // Each node runs the jobs for the guests that it has.
     ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'join', 'key', 'rename-cluster'),
-    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    ...unconcernedBy('restart', 'upgrade', 'qdevice'),
     'rename-node': ({ from, to }, facts) => jobsOn(facts, [from], (ids) => follows(`${ids} runs on ${to} afterwards.`)),
     remove: ({ nodes }, facts) =>
       jobsOn(
@@ -316,7 +316,7 @@ const METRICS: Dependent = {
   title: 'Metrics',
   to: {
     // Each scrape reads the names and the engine anew.
-    ...unconcernedBy('bridge', 'conf', 'dissolve', 'edit-nodes', 'engine', 'key', 'restart', 'upgrade', 'witness'),
+    ...unconcernedBy('bridge', 'conf', 'dissolve', 'edit-nodes', 'engine', 'key', 'restart', 'upgrade', 'qdevice'),
     ...unconcernedBy('leave-alone'),
     join: async ({ names }, facts) =>
       (await serving(facts)).length === 0
@@ -345,7 +345,7 @@ const SSH_TRUST: Dependent = {
   id: 'ssh',
   title: 'SSH between the nodes',
   to: {
-    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
+    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'qdevice'),
     join: ({ names }) => follows(`The keys of ${listed(names)} are added to /etc/pve/priv.`),
     remove: ({ nodes }) =>
       follows(`The keys of ${listed(nodes.map(({ name }) => name))} are removed from /etc/pve/priv.`),
@@ -374,7 +374,7 @@ const SERVICES: Dependent = {
   to: {
     // They read the members, their addresses and the key at each use. The plan itself says what restarts.
     ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'join', 'key', 'remove', 'rename-cluster'),
-    ...unconcernedBy('restart', 'witness'),
+    ...unconcernedBy('restart', 'qdevice'),
     'rename-node': ({ from }) =>
       follows(
         `pmxcfs restarts on ${from}, so /etc/pve is unavailable there for about a second. The other services keep running.`,

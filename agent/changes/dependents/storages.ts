@@ -66,7 +66,7 @@ export const STORAGES: Dependent = {
   id: 'storages',
   title: 'Storages',
   to: {
-    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
+    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'qdevice'),
     join: async ({ names }, facts) => {
       const folders = (await storagesOf(facts)).filter(
         ({ abilities, isShared, nodes }) =>

@@ -63,12 +63,12 @@ export class ConfAtRest {
     this.#noteRefusal(rollout, local);
     if ((await this.#repaired?.follow(local, seen)) === true) {
       // Without quorum this may last for days, and the node may still need its QDevice.
-      if (local !== null && treeConf !== null) await this.#ports.witness.keep(local);
+      if (local !== null && treeConf !== null) await this.#ports.qdevice.keep(local);
       return seen.treeWritable;
     }
     if (treeConf === null) return false;
     // Not before this: a new node gets the credentials for the QDevice with the tree.
-    if (local !== null) await this.#ports.witness.keep(local);
+    if (local !== null) await this.#ports.qdevice.keep(local);
     if (treeConf === local) {
       await this.#hasTreeConf(local, seen);
       return false;

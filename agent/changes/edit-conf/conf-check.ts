@@ -33,7 +33,7 @@ export async function checkConf(
   }: { readonly recipient: KeyRecipient; readonly renaming: Renaming; readonly trial: ConfTrial },
   rollout: ConfRollout,
 ): Promise<Said> {
-  const { disk, witness } = ports;
+  const { disk, qdevice } = ports;
   const refused = (detail: string): Said => ({ state: 'failed', detail, cause: { code: 'other' } });
   const fixed = renaming.whyNot(rollout.change);
   if (fixed !== null) return refused(fixed);
@@ -57,7 +57,7 @@ export async function checkConf(
   if (!preflight.ok) return refused(preflight.error);
   // Note the present file as the last good one before the change: a rollback returns to it.
   if (disk.readConf() === before) await noteConfirmed(ports, before, undefined, false);
-  const lacking = await witness.prepare(rollout.change);
+  const lacking = await qdevice.prepare(rollout.change);
   if (lacking !== null) return refused(lacking);
   try {
     trial.stage(rollout, authkey);

@@ -60,7 +60,7 @@ export class ConfLoading {
 
   /** Null until the engine runs the file, or it is too late. `forMs`: time since the first call. */
   async load(rollout: ConfRollout, stage: Stage, forMs: number): Promise<Said | null> {
-    const { engine, monotonic, witness } = this.#ports;
+    const { engine, monotonic, qdevice } = this.#ports;
     const text = textOf(rollout.change, stage);
     const lateMs = forMs - allowanceOf(engine.status());
     // No node gives up while the others still wait for it: a slow engine and the client of a QDevice have the whole stage.
@@ -96,7 +96,7 @@ export class ConfLoading {
     const { steadyMs } = stage;
     // An edit by hand may have settings that wait until a person restarts the engines.
     const unread = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
-    const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
+    const missing = unread.length > 0 ? unread : await qdevice.take(rollout.change);
     if (missing.length > 0 && !isLate) return null;
     if (missing.length > 0) {
       const keys = (await engine.listUnreadKeys?.(text)) ?? [];
@@ -213,11 +213,11 @@ export class ConfLoading {
 
   /** qnetd turns a client away until all nodes have given up the other settings, so one restart may not be enough. */
   async #restoreClient({ after, before }: ConfChange, wasLoaded: boolean): Promise<void> {
-    const { clock, engine, monotonic, witness } = this.#ports;
-    if (!wasLoaded || engine.kind() !== 'corosync' || !changesQDevice(before, after)) return witness.follow(before);
-    witness.protectQuorum(before);
+    const { clock, engine, monotonic, qdevice } = this.#ports;
+    if (!wasLoaded || engine.kind() !== 'corosync' || !changesQDevice(before, after)) return qdevice.follow(before);
+    qdevice.protectQuorum(before);
     const end = monotonic() + evidenceTimeouts(before, after).settleMs;
-    while ((await witness.take({ before: after, after: before })).length > 0 && monotonic() < end) {
+    while ((await qdevice.take({ before: after, after: before })).length > 0 && monotonic() < end) {
       await clock.sleep(POLL_MS);
       // It reads the votes again.
       await engine.readBack(before);

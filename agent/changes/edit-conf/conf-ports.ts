@@ -66,7 +66,7 @@ export interface ConfPartPorts {
     changeTo(to: EngineKind, placeConf: () => void): Promise<void>;
   };
   readonly host: RenamingPorts['host'];
-  readonly witness: QDeviceClient;
+  readonly qdevice: QDeviceClient;
   /** A node that has it answers questions for its health. A node of the rollout simulation has none. */
   readonly stack?: Stack;
   /** Why a dependent of this node refuses the changes, such as its sbd; or null. A simulated node has none. */

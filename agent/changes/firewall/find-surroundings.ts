@@ -40,10 +40,10 @@ const partsOf = remembered((text) => {
   const qdevicePort = conf.quorum.device?.port ?? USUAL.first;
   return {
     nodes: conf.nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
-    witnesses: [conf.quorum.device?.host ?? null, restingHost(text)].filter((host) => host !== null),
+    qdevices: [conf.quorum.device?.host ?? null, restingHost(text)].filter((host) => host !== null),
     // With multicast the port below is used too (corosync.conf(5), mcastport).
     ports: bundledLinks(conf, 'knet').map(({ port }): PortRange => ({ first: port - 1, last: port })),
-    witnessPorts: qdevicePort === USUAL.first ? [] : [{ first: qdevicePort, last: qdevicePort }],
+    qdevicePorts: qdevicePort === USUAL.first ? [] : [{ first: qdevicePort, last: qdevicePort }],
     usesSctp: [...cmapOf(parse(text))].some(([key, value]) => key.endsWith('.knet_transport') && value === 'sctp'),
   };
 });
@@ -65,7 +65,7 @@ export class SurroundingsFinder {
     const unknown = names.find((_, index) => nodes[index]?.length === 0);
     if (unknown !== undefined)
       return err(`the address of the node ${unknown} cannot be found: check /etc/hosts or DNS`);
-    const witnesses = await Promise.all(parts.flatMap((one) => one.witnesses).map((name) => this.resolve(name)));
+    const qdevices = await Promise.all(parts.flatMap((one) => one.qdevices).map((name) => this.resolve(name)));
     const known = nodes.flat();
     const migration = (await this.#ports.migrationAddresses?.()) ?? [];
     const former = await Promise.all(((await this.#ports.removedAddresses?.()) ?? []).map((one) => this.resolve(one)));
@@ -74,8 +74,8 @@ export class SurroundingsFinder {
       nodes: known.toSorted(),
       ...(removed.length > 0 && { removed: removed.toSorted() }),
       ...(migration.length > 0 && { migration: migration.toSorted() }),
-      witnesses: witnesses.flat().toSorted(),
-      clusterPorts: [USUAL, ...parts.flatMap(({ ports, witnessPorts }) => [...ports, ...witnessPorts])],
+      qdevices: qdevices.flat().toSorted(),
+      clusterPorts: [USUAL, ...parts.flatMap(({ ports, qdevicePorts }) => [...ports, ...qdevicePorts])],
       ...(parts.some(({ usesSctp }) => usesSctp) && { usesSctp: true }),
       isWitness: this.#ports.isWitness(),
       sshPorts: await this.#sshPorts(),

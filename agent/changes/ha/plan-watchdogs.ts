@@ -54,11 +54,11 @@ export function planWatchdogs(
   if (!isRequested && presentS.length === 0 && wanted.length === 0) return null;
   const askedS = isRequested ? request.timeoutS : Math.max(0, ...presentS);
   const times = fencingTimes({ conf, presentS, waitS, askedS });
-  const { leastS, ringS, watchdogS, witnessS } = times;
-  const needs = `The cluster needs ${ringS} s to recover from a failure${witnessS === null ? '' : `, and the QDevice ${witnessS} s`}.`;
+  const { leastS, ringS, watchdogS, qdeviceS } = times;
+  const needs = `The cluster needs ${ringS} s to recover from a failure${qdeviceS === null ? '' : `, and the QDevice ${qdeviceS} s`}.`;
   if (isRequested && watchdogS < leastS)
     return said('fail', `${watchdogS} s is too short: choose ${leastS} s or more. ${needs}`);
-  const isTooShort = presentS.length === 0 || Math.min(...presentS) < (witnessS ?? 0);
+  const isTooShort = presentS.length === 0 || Math.min(...presentS) < (qdeviceS ?? 0);
   if (!isRequested && isTooShort)
     return said(
       'fail',

@@ -52,8 +52,8 @@ export function withNodes(
     const { name, votes } = request;
     const edited = addNode(after, { nodeId, name, votes: requests.length > 1 ? 0 : votes, addresses });
     if (!edited.ok) return edited;
-    const witness = deviceOf(after)?.host ?? restingHost(after);
-    const wasQDevice = witness === name || addresses.some(({ address }) => address === witness);
+    const qdevice = deviceOf(after)?.host ?? restingHost(after);
+    const wasQDevice = qdevice === name || addresses.some(({ address }) => address === qdevice);
     // A node that joins stops being the cluster's QDevice: both votes would be lost together.
     after = fitVotes(wasQDevice ? withoutDevice(edited.value) : edited.value);
     places.push(place.value);

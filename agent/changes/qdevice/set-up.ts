@@ -37,7 +37,7 @@ export interface QDevicePlan extends WithDependents {
 }
 
 export interface AddQDeviceRequest extends QDeviceRequest {
-  /** The greeting of the QDevice's host, and its answer to the letter that `greetWitness` has written. */
+  /** The greeting of the QDevice's host, and its answer to the letter that `greetQDevice` has written. */
   readonly greeting: string;
   readonly answer: string;
   readonly author: string;
@@ -75,7 +75,7 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
 ];
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
-export async function planWitness(node: Node, request: QDeviceRequest): Promise<QDevicePlan> {
+export async function planQDevice(node: Node, request: QDeviceRequest): Promise<QDevicePlan> {
   const { present, status } = await changeableConf(node);
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
@@ -107,7 +107,7 @@ function newText(status: EngineStatus, present: string, request: QDeviceRequest)
  * Answers the greeting of the QDevice's host: for Corosync its authority, with the cluster's request for a certificate; for the
  * bundled engine nothing, with the cluster's name and a new key.
  */
-export async function greetWitness(
+export async function greetQDevice(
   node: Node,
   request: QDeviceRequest & { readonly greeting: string },
 ): Promise<string> {
@@ -123,7 +123,7 @@ export async function greetWitness(
  * Resolves when the QDevice votes for every node; to false when it did so already. Rejects with what went wrong; the nodes are
  * then as before.
  */
-export async function addWitness(self: Node, request: AddQDeviceRequest, watcher: Watcher): Promise<boolean> {
+export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher: Watcher): Promise<boolean> {
   const { author, host } = request;
   const back = 'Restore the previous corosync.conf on all nodes';
   let written = false;
@@ -162,7 +162,7 @@ export async function planQDeviceRemoval(self: Node): Promise<ApplyPlan | null> 
 }
 
 /** Resolves to false when there is no QDevice. */
-export async function removeWitness(self: Node, author: string, watcher: Watcher): Promise<boolean> {
+export async function removeQDevice(self: Node, author: string, watcher: Watcher): Promise<boolean> {
   const steps = [
     { id: 'begin', title: 'Check that the nodes have quorum without the QDevice', command: 'pvecm status' },
     { id: 'check', title: 'Validate the file on all nodes', command: null },

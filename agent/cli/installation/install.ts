@@ -85,7 +85,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   }
   // These come first, because they may explain why the services do not start. The app shows the lines with this prefix.
   if (layout.root === '')
-    for (const note of platformNotes(await thisPlatform(), { home: layout.home, isWitness: onlyQDevice }))
+    for (const note of platformNotes(await thisPlatform(), { home: layout.home, isQDevice: onlyQDevice }))
       process.stderr.write(`install: note: ${note}\n`);
   const before = currentVersion(layout);
   if (!isPackaged()) linkRuntimeModules(folder);

@@ -90,10 +90,10 @@ const OPEN_PORTS = {
 } as const;
 
 /** Empty on a system that is tested. A host that is only a QDevice runs no guests and installs no packages. */
-export function platformNotes(platform: Platform, { home, isWitness }: { home: string; isWitness: boolean }): string[] {
+export function platformNotes(platform: Platform, { home, isQDevice }: { home: string; isQDevice: boolean }): string[] {
   const { firewall, isSelinuxEnforcing } = platform;
   return [
-    ...(isWitness ? [] : [...ofDistribution(platform), ...ofMachines(platform)]),
+    ...(isQDevice ? [] : [...ofDistribution(platform), ...ofMachines(platform)]),
     ...(isSelinuxEnforcing
       ? [
           `SELinux is enforcing, and Ringmaster has no policy for it. The usual policy lets systemd start no program in /var/lib, so without a label expect the services to fail with 203/EXEC. This is the usual remedy, which was never tried with Ringmaster: semanage fcontext -a -t bin_t '${home}/(agents|runtimes|current)(/.*)?' && restorecon -R ${home}. Then install again; "ausearch -m avc" shows what is denied.`,

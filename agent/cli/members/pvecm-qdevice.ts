@@ -8,11 +8,11 @@ import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Procedure, type Say, type Watcher } from '../../core/procedure.ts';
 import {
-  addWitness,
-  greetWitness,
-  planWitness,
+  addQDevice,
+  greetQDevice,
+  planQDevice,
   planQDeviceRemoval,
-  removeWitness,
+  removeQDevice,
   type QDevicePlan,
 } from '../../changes/qdevice/set-up.ts';
 import { agentParts, packedAgent } from '../installation/packed-agent.ts';
@@ -45,7 +45,7 @@ export function addQDeviceCommands(program: Command, context: PvecmContext): voi
     .action(async (target: string, options: SetUpOptions) => {
       await context.clusterStatus();
       const host = addressOf(target);
-      const plan = await planWitness(node, { host, force: options.force ?? false });
+      const plan = await planQDevice(node, { host, force: options.force ?? false });
       if (options.dryRun === true) return answer(options, plan, dryRun(plan));
       const access = {
         member: target,
@@ -72,7 +72,7 @@ export function addQDeviceCommands(program: Command, context: PvecmContext): voi
         const document = { changed: false, changes: plan !== null, sentences, warnings, dependents };
         return answer(options, document, plan === null ? NO_QDEVICE : formatPlan(plan));
       }
-      const changed = await removeWitness(node, authorOf(node), context.watcher(options));
+      const changed = await removeQDevice(node, authorOf(node), context.watcher(options));
       answer(options, { changed }, changed ? 'The QDevice was removed from the cluster.\n' : NO_QDEVICE);
     });
 
@@ -83,11 +83,11 @@ export function addQDeviceCommands(program: Command, context: PvecmContext): voi
     .action(async (options: JsonOption) => {
       const status = await context.clusterStatus();
       const text = (await readTreeConf(node)) ?? node.files.readConf() ?? '';
-      const { witness } = status.quorum;
+      const { witness: qdevice } = status.quorum;
       const resting = restingHost(text);
       answer(
         options,
-        { witness: witness ?? null, resting },
+        { witness: qdevice ?? null, resting },
         qdeviceText(status, deviceOf(text)?.host ?? null, resting),
       );
     });
@@ -121,9 +121,9 @@ async function setUpFrom(
     return onHost(greet.script);
   });
   const reply = await procedure.step('certificate', async () =>
-    onHost(accept.script, await greetWitness(node, { host, force, greeting })),
+    onHost(accept.script, await greetQDevice(node, { host, force, greeting })),
   );
-  return addWitness(node, { host, force, greeting, answer: reply, author: authorOf(node) }, watcher);
+  return addQDevice(node, { host, force, greeting, answer: reply, author: authorOf(node) }, watcher);
 }
 
 /** Gives a host without our agent the one of this node. */
@@ -142,13 +142,13 @@ const dryRun = ({ changes, dependents, host, sentences, steps }: QDevicePlan): s
     : `${host} is already the QDevice of this cluster.\n`;
 
 function qdeviceText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
-  const { witness } = quorum;
+  const { witness: qdevice } = quorum;
   if (resting !== null)
     return `The QDevice ${resting} is inactive: it is not needed while the nodes have an odd number of votes.\n`;
   if (host === null) return NO_QDEVICE;
-  if (witness === undefined)
+  if (qdevice === undefined)
     return `The QDevice ${host} is in corosync.conf, but the cluster engine has not loaded it yet.\n`;
-  const lines = witness.members.map(({ nodeId, client, votes }) => {
+  const lines = qdevice.members.map(({ nodeId, client, votes }) => {
     const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
     const state = votes
       ? 'QDevice vote received'
@@ -157,5 +157,5 @@ function qdeviceText({ members, quorum }: EngineStatus, host: string | null, res
         : 'not connected to the QDevice';
     return `  ${name}: ${state}`;
   });
-  return `The QDevice is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
+  return `The QDevice is ${host}, with ${qdevice.votes} ${qdevice.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
 }

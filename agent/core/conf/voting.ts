@@ -32,7 +32,7 @@ export interface Voting {
   readonly quorum: Votes;
   readonly deciding: Deciding;
   /** The votes that the QDevice casts, which `quorum.totalVotes` includes. 0 if corosync-qdevice rejects the file. */
-  readonly witness: number;
+  readonly qdevice: number;
   /** False when Corosync has no quorum provider: then every part goes on. */
   readonly isCounted: boolean;
 }
@@ -54,9 +54,9 @@ export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voti
   }));
   const rules = rulesOf(quorumSettingsOf(new Map(ring.map(({ nodeId, votes }) => [nodeId as NodeId, votes])), keys));
   const deciding = dialect === 'bundled' ? BUNDLED : decidingOn('corosync', hasTree);
-  const configured = deciding === BUNDLED ? rules.witness : (keys.device?.votes ?? 0);
-  const witness = deciding === BUNDLED || findQDeviceFaults(conf).length === 0 ? configured : 0;
-  const totalVotes = rules.allVotes + witness;
+  const configured = deciding === BUNDLED ? rules.qdevice : (keys.device?.votes ?? 0);
+  const qdevice = deciding === BUNDLED || findQDeviceFaults(conf).length === 0 ? configured : 0;
+  const totalVotes = rules.allVotes + qdevice;
   // Corosync raises a lower expected_votes to the votes that it has seen, and counts a QDevice that does not vote
   // (recalculate_quorum in exec/votequorum.c).
   const expectedVotes = Math.max(keys.expectedVotes ?? 0, rules.allVotes + configured);
@@ -76,7 +76,7 @@ export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voti
       ? { ...quorum, ...(tieBreaker !== null && { tieOrder: tieOrderOf(tieBreaker, ring) }) }
       : { ...quorum, quorate: true, quorum: 0, flags: [] },
     deciding,
-    witness,
+    qdevice,
     isCounted,
   };
 }
@@ -100,10 +100,10 @@ export function quorumWithout(
 
 /** The votes of the cluster that this file makes while these nodes are offline, and the number of further failures that it tolerates. */
 export function forecastVotes(text: string, offline: readonly number[], reader: Reader, hasQDeviceVote = true) {
-  const { deciding, quorum, ring, witness } = votingOf(model(parse(text)), reader);
+  const { deciding, quorum, ring, qdevice } = votingOf(model(parse(text)), reader);
   const online = ring.filter(({ nodeId }) => !offline.includes(nodeId));
-  const present = online.reduce((sum, { votes }) => sum + votes, hasQDeviceVote ? witness : 0);
+  const present = online.reduce((sum, { votes }) => sum + votes, hasQDeviceVote ? qdevice : 0);
   const votes = { ...quorum, totalVotes: present, quorate: present >= quorum.quorum };
   const tolerated = survivableFailures(online, votes, deciding);
-  return { expected: quorum.expectedVotes, needed: quorum.quorum, present, given: witness, tolerated };
+  return { expected: quorum.expectedVotes, needed: quorum.quorum, present, given: qdevice, tolerated };
 }

@@ -38,7 +38,7 @@ export function listAway({ plan, request }: Drill, running: readonly DrillWorklo
 
 /** Sentences on what is not yet as before the drill. A workload may run on another node. */
 export function listMissing({ plan, request }: Drill, facts: Facts): string[] {
-  const { linksDown, nodes, witnessAway } = facts.cluster;
+  const { linksDown, nodes, qdeviceAway } = facts.cluster;
   const running = listRunningWorkloads(facts).map(({ name }) => name);
   const wanted = plan.before.workloads.flatMap(({ name }) =>
     request.guests === 'shut-down' && plan.unprotected.guests.includes(name) ? [] : name,
@@ -52,7 +52,7 @@ export function listMissing({ plan, request }: Drill, facts: Facts): string[] {
         : [],
     ),
     ...new Set(linksDown.map(({ link }) => `Link ${link} is down.`)),
-    ...(witnessAway ? ['The QDevice does not vote.'] : []),
+    ...(qdeviceAway ? ['The QDevice does not vote.'] : []),
     ...wanted.flatMap((name) => (running.includes(name) ? [] : `${name} is not running.`)),
   ];
 }

@@ -70,9 +70,9 @@ export interface EngineSettings {
   readonly timeouts: RingTimeouts;
   readonly quorum: QuorumSettings;
   /** The host that votes for one of two halves; null without a QDevice. */
-  readonly witness: Pick<QuorumDevice, 'host' | 'port'> | null;
+  readonly qdevice: Pick<QuorumDevice, 'host' | 'port'> | null;
   /** The host of a QDevice that an odd number of votes does not need; or null. */
-  readonly restingWitness: string | null;
+  readonly restingQDevice: string | null;
 }
 
 /** corosync.conf(5): totem.netmtu. Bytes. */
@@ -119,8 +119,8 @@ export const engineSettings = remembered((text): Result<EngineSettings, string> 
     maxMessages: totem.maxMessages || null,
     timeouts: bundledTimers(conf),
     quorum: quorumOf(conf, nodes),
-    witness: conf.quorum.device,
-    restingWitness: restingHost(text),
+    qdevice: conf.quorum.device,
+    restingQDevice: restingHost(text),
   });
 });
 

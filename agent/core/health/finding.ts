@@ -19,7 +19,7 @@ export type Action =
   | { readonly kind: 'separate-node'; readonly nodeId: number; readonly name: string; readonly canRejoin: boolean }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
-  | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' | 'open-timeline' };
+  | { readonly kind: 'add-link' | 'add-qdevice' | 'edit-conf' | 'open-timeline' };
 
 /** One command of a fix. It runs as root. */
 export interface FixStep {

@@ -111,9 +111,12 @@ const preventedByStores = (name: string, faults: readonly StoreFault[]): StopFin
   );
 
 /** A sentence on the nodes that the QDevice leaves out while it votes for others; empty when there are none. */
-function lackingQDevice({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
-  if (witness === undefined || witness.votes === 0 || witnessAway) return '';
-  const lacking = staying.filter(({ nodeId }) => witness.members.some((one) => one.nodeId === nodeId && !one.votes));
+function lackingQDevice(
+  { quorum: { witness: qdevice }, qdeviceAway }: StopFacts,
+  staying: readonly NodeFacts[],
+): string {
+  if (qdevice === undefined || qdevice.votes === 0 || qdeviceAway) return '';
+  const lacking = staying.filter(({ nodeId }) => qdevice.members.some((one) => one.nodeId === nodeId && !one.votes));
   return lacking.length === 0 ? '' : ` The QDevice is not voting for ${listNames(lacking)}.`;
 }
 
@@ -133,7 +136,7 @@ export function leavingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Sto
 
 /** Reports problems of the nodes that stay on. */
 export function stateOfOthers(facts: StopFacts): StopFinding[] {
-  const { linksDown, nodes, witnessAway } = facts;
+  const { linksDown, nodes, qdeviceAway } = facts;
   const { after, name, nodeIds, others } = describeStop(facts);
   const survives = countTolerated(facts, after);
   const away = others.filter((one) => !isWorking(one));
@@ -151,7 +154,7 @@ export function stateOfOthers(facts: StopFacts): StopFinding[] {
         ]
       : []),
     ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} already down.`)] : []),
-    ...(witnessAway ? [fact('witness', 'The QDevice is not voting.')] : []),
+    ...(qdeviceAway ? [fact('witness', 'The QDevice is not voting.')] : []),
     ...(links.length > 0 ? [fact('links', linkWords(links, nodes))] : []),
   ];
 }

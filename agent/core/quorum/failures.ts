@@ -49,8 +49,8 @@ export const decidingOn = (engine: EngineKind, hasTree: boolean): Deciding =>
 const sumOf = (nodes: readonly Voter[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
 
 /** Null when the QDevice tells nothing of this node. */
-const hasQDeviceVote = ({ witness }: Votes, { nodeId }: Voter): boolean | null =>
-  witness?.members.find((one) => one.nodeId === nodeId)?.votes ?? null;
+const hasQDeviceVote = ({ witness: qdevice }: Votes, { nodeId }: Voter): boolean | null =>
+  qdevice?.members.find((one) => one.nodeId === nodeId)?.votes ?? null;
 
 /**
  * The votes of the QDevice that all of these members of the ring can count on. `totalVotes` is the count of one node. Corosync counts

@@ -1,4 +1,4 @@
-/** The quorum of the nodes when a QDevice can give its vote to one of two halves (witness.ts). */
+/** The quorum of the nodes when a QDevice can give its vote to one of two halves (qdevice.ts). */
 import type { NodeId, RingId } from '../totem/ids.ts';
 import { isMajority } from './majority.ts';
 import { votesOf, type QuorumRules } from './settings.ts';
@@ -15,7 +15,7 @@ interface Halves {
 /** Exactly half of the votes are here, and the QDevice's vote makes them quorate. */
 export function isHalf({ expected, members, rules }: Halves): boolean {
   const votes = votesOf(rules, members);
-  return votes * 2 === rules.allVotes && isMajority(votes + rules.witness, expected);
+  return votes * 2 === rules.allVotes && isMajority(votes + rules.qdevice, expected);
 }
 
 /** The matter on which a node asks the QDevice; null while its view is not decided, or without a QDevice. */
@@ -27,7 +27,7 @@ export interface QDeviceMatter {
 }
 
 export function qdeviceMatter({ members, reports, ring, rules }: Halves): QDeviceMatter | null {
-  if (rules.witness === 0 || ring === null || reports !== null) return null;
+  if (rules.qdevice === 0 || ring === null || reports !== null) return null;
   const more = votesOf(rules, members) * 2 - rules.allVotes;
   return { ring, members, part: more > 0 ? 'majority' : more === 0 ? 'half' : 'minority' };
 }

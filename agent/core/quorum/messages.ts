@@ -18,8 +18,8 @@ export type QuorumMessage =
   /** `pvecm expected N` on node `by`. */
   | { readonly kind: 'expected'; readonly votes: number; readonly by: NodeId }
   | { readonly kind: 'cancelWait'; readonly by: NodeId }
-  /** The witness has told the sender whether it votes for this ring. */
-  | { readonly kind: 'witness'; readonly ring: RingId; readonly votes: boolean };
+  /** The QDevice has told the sender whether it votes for this ring. */
+  | { readonly kind: 'qdevice'; readonly ring: RingId; readonly votes: boolean };
 
 /** The first byte of a report. */
 export const REPORT = 1;
@@ -56,7 +56,7 @@ export function encodeQuorumMessage(message: QuorumMessage): Uint8Array {
       out.u8(CANCEL_WAIT);
       out.u32(message.by);
       break;
-    case 'witness':
+    case 'qdevice':
       out.u8(QDEVICE);
       ring(message.ring);
       out.u8(message.votes ? 1 : 0);
@@ -86,7 +86,7 @@ function readMessage(input: ByteReader): QuorumMessage {
   if (kind === REPORT) return { kind: 'report', report: readReport(input) };
   if (kind === EXPECTED) return { kind: 'expected', votes: input.u32(), by: readNode(input) };
   if (kind === CANCEL_WAIT) return { kind: 'cancelWait', by: readNode(input) };
-  if (kind === QDEVICE) return { kind: 'witness', ring: readRing(input), votes: readFlag(input) };
+  if (kind === QDEVICE) return { kind: 'qdevice', ring: readRing(input), votes: readFlag(input) };
   throw new Malformed(`unknown message kind ${kind}`);
 }
 

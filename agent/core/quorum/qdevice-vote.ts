@@ -1,6 +1,6 @@
 /**
  * Decides which partition of a split cluster gets the votes of the QDevice (qnetd-algo-ffsplit.c and qnetd-algo-lms.c of
- * corosync-qdevice, and witness.ts for the bundled engine). Heuristics are assumed to give the same result on every node.
+ * corosync-qdevice, and qdevice.ts for the bundled engine). Heuristics are assumed to give the same result on every node.
  */
 import type { Voter } from './failures.ts';
 

@@ -28,7 +28,7 @@
  * - expected_votes_tracking: the highest number is really stored (3.1.7 closes the file before it writes), and `expected N`
  *   can go below it in memory. The manual page says so; 3.1.7 does not do it.
  * - two_node always implies wait_for_all.
- * - The QDevice has one vote, for one of two halves (witness.ts), and the half keeps it as long as its ring exists.
+ * - The QDevice has one vote, for one of two halves (qdevice.ts), and the half keeps it as long as its ring exists.
  */
 import { err, ok, type Result } from '../result.ts';
 import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
@@ -123,8 +123,8 @@ export type QuorumInput =
   /** The administrator ends wait_for_all, in the ring's total order (cmap's quorum.cancel_wait_for_all). */
   | { readonly kind: 'cancelWait' }
   | { readonly kind: 'settings'; readonly settings: QuorumSettings }
-  /** The witness votes for this ring or not, as member `node` has told in the ring's total order. */
-  | { readonly kind: 'witness'; readonly node: NodeId; readonly ring: RingId; readonly votes: boolean }
+  /** The QDevice votes for this ring or not, as member `node` has told in the ring's total order. */
+  | { readonly kind: 'qdevice'; readonly node: NodeId; readonly ring: RingId; readonly votes: boolean }
   /** Enough nodes have the tree of this ring on their disks: no later part that is quorate can be without it. */
   | { readonly kind: 'kept'; readonly ring: RingId }
   /** This node leaves in order. Must come before the other members are told. */
@@ -202,7 +202,7 @@ export function stepQuorum(state: QuorumState, input: QuorumInput): Result<Quoru
     }
     case 'settings':
       return ok(reload(state, input.settings));
-    case 'witness':
+    case 'qdevice':
       return ok(onQDevice(state, input));
     case 'kept':
       return ok(isWaiting(state) && sameRing(input.ring, state.ring) ? becomeQuorate(state, state.expected) : state);
@@ -218,8 +218,8 @@ const earlierViews = ({ base, ring, undecided }: QuorumState): Electorate[] =>
 const isWaiting = (state: QuorumState): state is QuorumState & { readonly ring: RingId } =>
   state.ring !== null && state.reports === null && state.quorate && state.undecided.length > 0;
 
-function onQDevice(state: QuorumState, { node, ring, votes }: Extract<QuorumInput, { kind: 'witness' }>): QuorumState {
-  if (state.rules.witness === 0 || state.ring === null || !sameRing(ring, state.ring)) return state;
+function onQDevice(state: QuorumState, { node, ring, votes }: Extract<QuorumInput, { kind: 'qdevice' }>): QuorumState {
+  if (state.rules.qdevice === 0 || state.ring === null || !sameRing(ring, state.ring)) return state;
   if (!state.members.includes(node)) return state;
   const next = { ...state, contacts: new Map(state.contacts).set(node, votes) };
   // A node asks only after the view is decided.
@@ -259,13 +259,13 @@ export function quorumStatus(state: QuorumState): QuorumStatus {
   if (rules.lastManStanding) flags.push('LastManStanding');
   if (rules.tieBreaker !== null && !rules.twoNode) flags.push('AutoTieBreaker');
   if (rules.downscale) flags.push('AllowDownscale');
-  if (rules.witness > 0) flags.push('Qdevice');
+  if (rules.qdevice > 0) flags.push('Qdevice');
   const isCounted = state.halved || [...state.contacts.values()].includes(true);
   return {
     quorate,
     expectedVotes,
     highestExpected: expectedVotes,
-    totalVotes: votesOf(rules, members) + (isCounted ? rules.witness : 0),
+    totalVotes: votesOf(rules, members) + (isCounted ? rules.qdevice : 0),
     quorum: rules.twoNode ? 1 : majorityOf(expectedVotes),
     flags,
     ...(state.forced !== null && { byHand: true }),
@@ -360,7 +360,7 @@ function decideView(state: QuorumState, reports: ReadonlyMap<NodeId, QuorumRepor
       : rules.waitForAll
         ? !rules.lowersExpected && isAnyFromQuorate && isMajority(total, full)
         : isMajority(votesOf(rules, rules.lowersExpected ? complete : members), full);
-  const everyone = total + rules.witness >= full && total > 0;
+  const everyone = total + rules.qdevice >= full && total > 0;
   if (majority || everyone) {
     const expected = Math.max(forced !== null && !everyone ? forced : full, total);
     const { ring } = state;
@@ -489,9 +489,9 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
 
 function reload(state: QuorumState, settings: QuorumSettings): QuorumState {
   const rules = rulesOf(settings);
-  const isSameHalf = state.halved && rules.witness > 0 && rules.allVotes === state.rules.allVotes;
+  const isSameHalf = state.halved && rules.qdevice > 0 && rules.allVotes === state.rules.allVotes;
   // The ring may outlast a QDevice. A later one has not voted for it.
-  const contacts = rules.witness > 0 ? state.contacts : NO_CONTACTS;
+  const contacts = rules.qdevice > 0 ? state.contacts : NO_CONTACTS;
   const next = { ...state, settings, rules, contacts, forced: null, halved: isSameHalf };
   const full = fullExpected(next);
   const total = votesOf(rules, state.members);

@@ -19,7 +19,7 @@ export interface QuorumSettings {
   readonly allowDownscale: boolean;
   readonly expectedVotesTracking: boolean;
   /** corosync.conf names a QDevice. */
-  readonly witness: boolean;
+  readonly qdevice: boolean;
 }
 
 /** The keys of the section `quorum` that decide how votes are counted. */
@@ -71,7 +71,7 @@ export function quorumSettingsOf(votes: ReadonlyMap<NodeId, number>, given: Part
     lastManStandingWindow: keys.lastManStandingWindow ?? DEFAULT_WINDOW,
     allowDownscale: keys.allowDownscale,
     expectedVotesTracking: keys.expectedVotesTracking,
-    witness: keys.device !== null,
+    qdevice: keys.device !== null,
   };
 }
 
@@ -93,7 +93,7 @@ export interface QuorumRules {
   /** Votes of all nodes of the nodelist. */
   readonly allVotes: number;
   /** Votes of the QDevice: one if the nodes can divide into halves, otherwise none. */
-  readonly witness: number;
+  readonly qdevice: number;
   /** Expected votes when all nodes are present, with the QDevice's. */
   readonly configured: number;
   readonly twoNode: boolean;
@@ -113,8 +113,8 @@ export interface QuorumRules {
 export function rulesOf(settings: QuorumSettings): QuorumRules {
   const counts = [...settings.votes.values()];
   const allVotes = counts.reduce((sum, count) => sum + count, 0);
-  const witness = settings.witness && allVotes > 0 && allVotes % 2 === 0 ? 1 : 0;
-  const configured = Math.max(settings.expectedVotes ?? 0, allVotes + witness);
+  const qdevice = settings.qdevice && allVotes > 0 && allVotes % 2 === 0 ? 1 : 0;
+  const configured = Math.max(settings.expectedVotes ?? 0, allVotes + qdevice);
   const waitForAll = settings.waitForAll || settings.twoNode;
   // Corosync ignores the tie breaker otherwise: half of an odd number, rounded down, is a minority (measured).
   const ties = settings.autoTieBreaker && (allVotes % 2 === 0 || waitForAll);
@@ -124,7 +124,7 @@ export function rulesOf(settings: QuorumSettings): QuorumRules {
   return {
     votes: settings.votes,
     allVotes,
-    witness,
+    qdevice,
     configured,
     twoNode,
     waitForAll,

@@ -29,8 +29,8 @@ export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   const resources = (ha?.ok === true ? ha.value.resources : [])
     .filter(({ state }) => state === 'failed' || state === 'blocked')
     .map(({ id }) => ({ key: `resource ${id}`, text: `The HA resource ${id} has failed.` }));
-  const witness = cluster.witnessAway ? [{ key: 'witness', text: 'The QDevice is not voting.' }] : [];
-  return [...links, ...storages, ...resources, ...witness];
+  const qdevice = cluster.qdeviceAway ? [{ key: 'witness', text: 'The QDevice is not voting.' }] : [];
+  return [...links, ...storages, ...resources, ...qdevice];
 }
 
 /** A past fencing is no fault of the present state, and the run itself notices a node that fails. */

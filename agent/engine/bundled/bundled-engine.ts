@@ -434,8 +434,8 @@ export class BundledEngine {
     // eslint-disable-next-line no-restricted-syntax -- It turns monotonic times into those that people read, and measures nothing.
     const links = linkStatuses(this.#wire.status(), Date.now() - performance.now());
     const state = this.#state();
-    const witness = this.#qdevice.status(this.#members);
-    const quorum = { ...this.#votes.status, ...(witness && { witness }) };
+    const qdevice = this.#qdevice.status(this.#members);
+    const quorum = { ...this.#votes.status, ...(qdevice && { witness: qdevice }) };
     const outside = { quorate: false, totalVotes: 0, flags: quorum.flags.filter((flag) => flag !== 'Quorate') };
     const seen =
       state.kind === 'outdated'

@@ -31,7 +31,7 @@ const SETTINGS = {
 } as const satisfies Record<
   Exclude<
     keyof EngineSettings,
-    'configVersion' | 'nodes' | 'links' | 'timeouts' | 'quorum' | 'witness' | 'restingWitness'
+    'configVersion' | 'nodes' | 'links' | 'timeouts' | 'quorum' | 'qdevice' | 'restingQDevice'
   >,
   BundledKey
 >;
@@ -111,7 +111,7 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
     if (before.key !== after.key) live.push('the cluster key setting in corosync.conf (totem.key) has changed');
   }
   tell('the maximum packet size', before.netmtu, after.netmtu, ' bytes');
-  tell('the QDevice', before.witness?.host ?? 'none', after.witness?.host ?? 'none');
+  tell('the QDevice', before.qdevice?.host ?? 'none', after.qdevice?.host ?? 'none');
   waits('window_size', 'windowSize');
   waits('max_messages', 'maxMessages');
 

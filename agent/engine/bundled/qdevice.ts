@@ -68,22 +68,22 @@ export class EngineQDevice {
   /** Null without a QDevice. */
   status(members: readonly NodeId[]): QDeviceStatus | null {
     const { self, settings, votes } = this.#ports;
-    const { restingWitness: resting, witness } = settings();
+    const { restingQDevice: resting, qdevice } = settings();
     if (resting !== null) return { host: resting, votes: 0, members: [] };
-    if (witness === null || !votes.status.flags.includes('Qdevice')) return null;
+    if (qdevice === null || !votes.status.flags.includes('Qdevice')) return null;
     const contact = (nodeId: NodeId): QDeviceContact => {
       const told = votes.contacts.get(nodeId);
       const answers = nodeId === self ? this.#link.answers : told !== undefined;
       return { nodeId, client: answers ? 'answers' : 'silent', votes: told === true };
     };
-    return { host: witness.host, votes: 1, members: members.map(contact) };
+    return { host: qdevice.host, votes: 1, members: members.map(contact) };
   }
 
   #target(): QDeviceTarget | null {
-    const { clusterName, witness } = this.#ports.settings();
-    if (witness === null || !this.#ports.votes.status.flags.includes('Qdevice')) return null;
+    const { clusterName, qdevice } = this.#ports.settings();
+    if (qdevice === null || !this.#ports.votes.status.flags.includes('Qdevice')) return null;
     const key = readFileOrNull(this.#keyFile)?.toString() ?? null;
-    return key === null ? null : { ...witness, clusterName, key: Buffer.from(key, 'base64') };
+    return key === null ? null : { ...qdevice, clusterName, key: Buffer.from(key, 'base64') };
   }
 
   #answered(answer: RingAnswer): void {
@@ -94,15 +94,15 @@ export class EngineQDevice {
     const reason = answer.votes || matter.part !== 'half' ? null : REASONS[answer.because];
     if (reason !== null) this.#say(() => log('warning', `the QDevice is not voting for this node: ${reason}`), reason);
     else if (this.#said === 'away') this.#say(() => log('notice', 'the QDevice is reachable again'), 'back');
-    if (votes.contacts.get(self) !== answer.votes) tell(votes.witness(answer.ring, answer.votes));
+    if (votes.contacts.get(self) !== answer.votes) tell(votes.qdevice(answer.ring, answer.votes));
   }
 
   #lost(reason: string): void {
     const { log, self, settings, tell, votes } = this.#ports;
     const { matter } = votes;
-    const host = settings().witness?.host ?? '';
+    const host = settings().qdevice?.host ?? '';
     if (host !== '') this.#say(() => log('warning', `the QDevice ${host} is unreachable: ${reason}`), 'away');
-    if (matter !== null && votes.contacts.get(self) === true) tell(votes.witness(matter.ring, false));
+    if (matter !== null && votes.contacts.get(self) === true) tell(votes.qdevice(matter.ring, false));
   }
 
   /** Logs a repeated fact only once. */

@@ -93,7 +93,7 @@ export class Votes {
         this.#ports.log('warning', `expected votes were manually set to ${said.votes} on ${nameOf(said.by)}`);
         this.#step({ kind: 'expected', votes: said.votes });
         break;
-      case 'witness':
+      case 'qdevice':
         this.#step({ ...said, node: sender });
         break;
       case 'cancelWait':
@@ -111,8 +111,8 @@ export class Votes {
   }
 
   /** Returns the payload that tells all members whether the QDevice votes for this ring. */
-  witness(ring: RingId, votes: boolean): Uint8Array {
-    return message({ kind: 'witness', ring, votes });
+  qdevice(ring: RingId, votes: boolean): Uint8Array {
+    return message({ kind: 'qdevice', ring, votes });
   }
 
   /** See GroupEngine.treeInSync. */

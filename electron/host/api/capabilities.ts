@@ -106,7 +106,7 @@ export interface Capabilities extends DriverTraits {
   /** The engine can be exchanged, and restarted on one node. */
   readonly changeEngine: boolean;
   /** A QDevice can be added and removed. */
-  readonly changeWitness: boolean;
+  readonly changeQDevice: boolean;
   readonly dissolve: boolean;
   readonly upgradeAgents: boolean;
   /** Several hosts join with one order. */

@@ -139,10 +139,10 @@ export interface MembershipCalls extends AddressCalls {
   /** Asks the nodes for everything that the page cannot know about stopping this node, and `alongWith` at the same time. Changes nothing. */
   askBeforeStop(clusterId: string, nodeId: number, alongWith?: readonly number[]): Promise<StopDetails>;
   /** Plans this host as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
-  planWitness(clusterId: string, hostId: string): Promise<QDevicePlan>;
+  planQDevice(clusterId: string, hostId: string): Promise<QDevicePlan>;
   /** Installs the QDevice on the host, and has the nodes ask it. */
-  addWitness(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
-  removeWitness(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  addQDevice(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  removeQDevice(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
   preflightJoin(clusterId: string, hostIds: readonly string[], addresses?: JoinAddresses): Promise<JoinPreflight>;

@@ -140,25 +140,25 @@ export const membershipCalls = {
     permission: 'always',
     run: byFeature('dissolution', (feature) => feature.dependents),
   },
-  planWitness: {
+  planQDevice: {
     input: z.tuple([id, id]),
     permission: 'always',
-    run: unmixed(byFeature('qdevice', (feature) => gated('plan', needingAllNodes(feature.planWitness)))),
+    run: unmixed(byFeature('qdevice', (feature) => gated('plan', needingAllNodes(feature.planQDevice)))),
   },
-  addWitness: {
+  addQDevice: {
     input: z.tuple([id, id, answers]),
     permission: 'changes-both',
-    run: starts(unmixed(byFeature('qdevice', (feature) => gated('start', feature.addWitness)))),
+    run: starts(unmixed(byFeature('qdevice', (feature) => gated('start', feature.addQDevice)))),
   },
   planQDeviceRemoval: {
     input: z.tuple([id]),
     permission: 'always',
     run: byFeature('qdevice', (feature) => gated('plan', feature.planQDeviceRemoval), 'qdeviceRemoval'),
   },
-  removeWitness: {
+  removeQDevice: {
     input: z.tuple([id, answers]),
     permission: 'changes',
-    run: starts(byFeature('qdevice', (feature) => gated('start', feature.removeWitness), 'qdeviceRemoval')),
+    run: starts(byFeature('qdevice', (feature) => gated('start', feature.removeQDevice), 'qdeviceRemoval')),
   },
 } satisfies Partial<Calls>;
 

@@ -37,8 +37,8 @@ export const stateCalls = {
 const GATED_KINDS = new Set<OperationKind>([
   'join',
   'remove-node',
-  'add-witness',
-  'remove-witness',
+  'add-qdevice',
+  'remove-qdevice',
   'live-change',
   'move-engine',
 ]);

@@ -60,7 +60,7 @@ function restrict(capabilities: Capabilities, whyNoRepair: string | null): Capab
     procedures: Object.fromEntries(procedures) as Record<ProcedureId, Capabilities['procedures'][ProcedureId]>,
     isLive: false,
     shareFiles: false,
-    changeWitness: false,
+    changeQDevice: false,
     firewall: null,
     listGuests: false,
     listStorages: false,

@@ -25,7 +25,7 @@ export function capabilitiesOf(driver: ClusterDriver): Capabilities {
     procedures: Object.fromEntries(procedures) as Capabilities['procedures'],
     changeLive: isAvailable(driver, 'liveChange'),
     changeEngine: isAvailable(driver, 'engine'),
-    changeWitness: isAvailable(driver, 'qdevice'),
+    changeQDevice: isAvailable(driver, 'qdevice'),
     dissolve: isAvailable(driver, 'dissolution'),
     upgradeAgents: isAvailable(driver, 'agentUpgrade'),
     joinSeveral: driver.join !== undefined && driver.join.takesOneHost !== true,

@@ -117,10 +117,10 @@ export interface Features {
   readonly rename: { readonly planRename: Answers<'planRename'>; readonly renameNode: Starts<'renameNode'> };
   readonly leftovers: { readonly leftovers: Answers<'leftovers'>; readonly cleanUp: Starts<'cleanUp'> };
   readonly qdevice: {
-    readonly planWitness: Answers<'planWitness'>;
-    readonly addWitness: Starts<'addWitness'>;
+    readonly planQDevice: Answers<'planQDevice'>;
+    readonly addQDevice: Starts<'addQDevice'>;
     readonly planQDeviceRemoval: Answers<'planQDeviceRemoval'>;
-    readonly removeWitness: Starts<'removeWitness'>;
+    readonly removeQDevice: Starts<'removeQDevice'>;
   };
   readonly dissolution: { readonly dissolve: Starts<'dissolve'>; readonly dependents: Answers<'dependents'> };
 

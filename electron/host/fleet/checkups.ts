@@ -131,7 +131,7 @@ export class Checkups {
       [name, state, hasReported, inStandby, fault].join(),
     );
     const ended = this.#ports.operations().map((one) => (one.clusterId === id ? (one.endedMs ?? 0) : 0));
-    const ring = [ringId, configVersion, facts.quorum.quorate, facts.witnessAway, facts.underWay.length];
+    const ring = [ringId, configVersion, facts.quorum.quorate, facts.qdeviceAway, facts.underWay.length];
     return JSON.stringify([
       ring,
       nodes,

@@ -217,7 +217,7 @@ cd /
 
 agent=/var/lib/ringmaster/current/ringmaster-agent
 if [ -x "$agent" ]; then "$agent" supervise --detach < /dev/null & fi
-# On a machine systemd starts it: this host is the witness of a cluster on Corosync.
+# On a machine systemd starts it: this host is the QDevice of a cluster on Corosync.
 if [ -f /etc/corosync/qnetd/nssdb/qnetd-cacert.crt ]; then mkdir /run/corosync-qnetd; corosync-qnetd < /dev/null; fi
 
 while :; do

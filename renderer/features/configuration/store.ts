@@ -15,7 +15,7 @@ const RETRY_MS = 3_000;
 const IDLE_RETRY_MS = 60_000;
 /** The empty path stands for the whole tree. The record of rollouts also changes with an apply that is refused. */
 const WATCHED = ['', 'corosync.conf', 'ringmaster/rollout.json'];
-const PROCEDURES: readonly OperationKind[] = ['join', 'remove-node', 'add-witness', 'remove-witness', 'live-change'];
+const PROCEDURES: readonly OperationKind[] = ['join', 'remove-node', 'add-qdevice', 'remove-qdevice', 'live-change'];
 
 export const useConfEditor = defineStore('conf-editor', () => {
   const fleet = useFleet();

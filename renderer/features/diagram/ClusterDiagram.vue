@@ -222,8 +222,8 @@ defineExpose({
         class="bar"
         :style="barStyles.at(-1)"
         :device="device"
-        :selected="lit.includes('witness')"
-        @click="emit('pick', 'witness', $event)"
+        :selected="lit.includes('qdevice')"
+        @click="emit('pick', 'qdevice', $event)"
       />
       <div v-if="cards.layout.linkSlot !== null" class="slot" :style="styleOf(cards.layout.linkSlot)">
         <slot name="add-link" />
@@ -254,8 +254,8 @@ defineExpose({
         <QDeviceBar
           v-if="device !== null"
           :device="device"
-          :selected="lit.includes('witness')"
-          @click="emit('pick', 'witness', $event)"
+          :selected="lit.includes('qdevice')"
+          @click="emit('pick', 'qdevice', $event)"
         />
         <div v-if="isEditor || hasLinkSlot" class="additions">
           <slot v-if="isEditor" name="add-node" /><slot v-if="hasLinkSlot" name="add-link" />

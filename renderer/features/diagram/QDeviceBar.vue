@@ -15,8 +15,8 @@ defineProps<{ device: DeviceState; selected: boolean }>();
     :aria-pressed="selected || device.state === 'failed'"
     :title="device.details"
     :data-state="device.label"
-    data-part="witness"
-    data-testid="witness"
+    data-part="qdevice"
+    data-testid="qdevice"
   >
     <span class="row-1"><Scale class="icon-14" aria-hidden="true" />QDevice</span>
     <span class="host truncate">{{ device.host }}</span>

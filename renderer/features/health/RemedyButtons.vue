@@ -65,9 +65,9 @@ function offerFor(action: Action): Offer | null {
         changes: true,
         run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
       };
-    case 'add-witness':
-      if (!capabilities.changeWitness) return null;
-      return { text: 'Add a QDevice…', changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
+    case 'add-qdevice':
+      if (!capabilities.changeQDevice) return null;
+      return { text: 'Add a QDevice…', changes: true, run: () => dialogs.open({ kind: 'add-qdevice', clusterId }) };
     case 'review-set-aside':
       return { text: 'Review files…', changes: false, run: () => reviewSetAside(action.id) };
     case 'edit-conf':
@@ -117,7 +117,7 @@ const isManual = computed(
 const command = computed(() => {
   const { remedy } = finding;
   const { unavailable } = cluster.capabilities.procedures.qdevice;
-  return remedy?.command ?? (remedy?.action?.kind === 'add-witness' ? unavailable?.command : undefined);
+  return remedy?.command ?? (remedy?.action?.kind === 'add-qdevice' ? unavailable?.command : undefined);
 });
 const label = computed(() => (finding.remedy?.command === undefined ? 'Run on a node:' : 'For details, run:'));
 const mayChange = computed(

@@ -136,7 +136,7 @@ const cancel = (): Promise<boolean> =>
       <WakeOffer :cluster-id="cluster.id" @returned="check()" />
       <div v-if="gain !== null && !procedure?.tolerance" data-testid="join-gain">
         <p><strong>{{ gain.votes }}:</strong> {{ gain.survives }}.</p>
-        <p v-if="gain.witness !== null" class="muted small-text">{{ gain.witness }}</p>
+        <p v-if="gain.qdevice !== null" class="muted small-text">{{ gain.qdevice }}</p>
       </div>
       <ul
         v-if="!isOne || proposed.preflight?.places.length"

@@ -29,7 +29,7 @@ export interface Gain {
   /** `still survives one failure` */
   readonly survives: string;
   /** A sentence about the QDevice; null where it makes no difference. */
-  readonly witness: string | null;
+  readonly qdevice: string | null;
 }
 
 const failures = (amount: number): string =>
@@ -50,7 +50,7 @@ const OPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** Builds a corosync.conf with the running votes and quorum options, because the page does not have the real file. */
-function toConf({ members, quorum: { flags, witness } }: Joined, hasDevice: boolean): string {
+function toConf({ members, quorum: { flags, witness: qdevice } }: Joined, hasDevice: boolean): string {
   const nodes = members.map(({ nodeId, votes }) => ({ ...placeholder(nodeId), votes }));
   const text = flags
     .flatMap((flag) => OPTIONS[flag] ?? [])
@@ -58,8 +58,8 @@ function toConf({ members, quorum: { flags, witness } }: Joined, hasDevice: bool
       (conf, key) => setValue(conf, 'quorum', key, '1'),
       newConf({ clusterName: 'c', transport: 'knet', nodes, secauth: 'on' }),
     );
-  if (witness === undefined || !hasDevice) return text;
-  const isLms = witness.algorithm === 'lms' || witness.votes > 1;
+  if (qdevice === undefined || !hasDevice) return text;
+  const isLms = qdevice.algorithm === 'lms' || qdevice.votes > 1;
   const device = setValue(withDevice(text, 'q'), 'quorum.device.net', 'algorithm', isLms ? 'lms' : 'ffsplit');
   return isLms ? removeKey(device, 'quorum.device', 'votes') : setValue(device, 'quorum.device', 'votes', '1');
 }
@@ -87,22 +87,22 @@ export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false
     hasTree: facts.deciding === 'tree',
   } as const;
 
-  const witness = hasQDeviceJoining ? undefined : quorum.witness;
-  const isSilent = witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
+  const qdevice = hasQDeviceJoining ? undefined : quorum.witness;
+  const isSilent = qdevice !== undefined && qdevice.votes > 0 && !qdevice.members.some(({ votes }) => votes);
   const { given, tolerated: survived, ...votes } = forecastVotes(after, absent, reader, !isSilent);
   const present = members.filter(({ state }) => state === 'member');
   const now = survivableFailures(present, quorum, facts.deciding);
 
   function describeDevice(): string | null {
-    if (witness === undefined) {
+    if (qdevice === undefined) {
       const helped = hasHalves(after) ? forecastVotes(withDevice(after, 'q'), absent, reader).tolerated : 0;
       return helped > survived ? `With a QDevice, the cluster would tolerate ${failures(helped)}.` : null;
     }
     if (!capabilities.adjustsQDeviceVotes && deviceOf(after) === null)
       return 'The QDevice will be removed, because there will be an odd number of nodes.';
-    if (given === 0 && witness.votes > 0)
+    if (given === 0 && qdevice.votes > 0)
       return 'The QDevice will stop voting, because the nodes will have an odd number of votes.';
-    return given > 0 && witness.votes === 0 ? 'The QDevice will vote again after the join.' : null;
+    return given > 0 && qdevice.votes === 0 ? 'The QDevice will vote again after the join.' : null;
   }
 
   return {
@@ -112,6 +112,6 @@ export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false
       survived === now
         ? `still tolerates ${failures(survived)}`
         : `tolerates ${failures(survived)} instead of ${now === 0 ? 'none' : failures(now).split(' ')[0]}`,
-    witness: describeDevice(),
+    qdevice: describeDevice(),
   };
 }

@@ -34,15 +34,15 @@ const why = computed(() => {
     v-if="why !== null && brief"
     size="s"
     :title="why"
-    data-testid="witness-offer"
-    @click="dialogs.open({ kind: 'add-witness', clusterId })"
+    data-testid="qdevice-offer"
+    @click="dialogs.open({ kind: 'add-qdevice', clusterId })"
   >
     Add a QDevice…
   </Button>
-  <Banner v-else-if="why !== null" tone="accent" class="offer" data-testid="witness-offer">
+  <Banner v-else-if="why !== null" tone="accent" class="offer" data-testid="qdevice-offer">
     {{ why }}
     <template #action>
-      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">Add a QDevice…</Button>
+      <Button size="s" @click="dialogs.open({ kind: 'add-qdevice', clusterId })">Add a QDevice…</Button>
     </template>
   </Banner>
 </template>

@@ -19,20 +19,20 @@ const blocked = computed(() => whyNotReconfigure(cluster) !== null);
 </script>
 
 <template>
-  <section v-if="words !== null || why !== null" class="side-section" aria-label="QDevice" data-testid="witness-panel">
+  <section v-if="words !== null || why !== null" class="side-section" aria-label="QDevice" data-testid="qdevice-panel">
     <h3 class="heading">QDevice</h3>
     <template v-if="words !== null">
       <p class="line">
         <Name class="name" :text="words.name" />
         <Badge :tone="words.tone" dot>{{ words.label }}</Badge>
         <Button
-          v-if="cluster.capabilities.changeWitness"
+          v-if="cluster.capabilities.changeQDevice"
           size="s"
           variant="ghost"
           class="remove"
           :disabled="blocked"
-          data-testid="remove-witness"
-          @click="dialogs.open({ kind: 'remove-witness', clusterId: cluster.id })"
+          data-testid="remove-qdevice"
+          @click="dialogs.open({ kind: 'remove-qdevice', clusterId: cluster.id })"
         >
           Remove…
         </Button>
@@ -45,8 +45,8 @@ const blocked = computed(() => whyNotReconfigure(cluster) !== null);
         size="s"
         class="add"
         :disabled="blocked"
-        data-testid="add-witness"
-        @click="dialogs.open({ kind: 'add-witness', clusterId: cluster.id })"
+        data-testid="add-qdevice"
+        @click="dialogs.open({ kind: 'add-qdevice', clusterId: cluster.id })"
       >
         Add a QDevice…
       </Button>

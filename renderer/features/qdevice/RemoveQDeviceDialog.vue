@@ -21,10 +21,10 @@ const effect = computed(() => {
   <ProcedureDialog
     :title="`Remove the QDevice from ${name}?`"
     action="Remove"
-    data-testid="remove-witness-dialog"
-    action-test-id="remove-witness-confirm"
+    data-testid="remove-qdevice-dialog"
+    action-test-id="remove-qdevice-confirm"
     :load="() => backend.planQDeviceRemoval(clusterId)"
-    :start="(answers) => backend.removeWitness(clusterId, answers)"
+    :start="(answers) => backend.removeQDevice(clusterId, answers)"
     @close="emit('close')"
   >
     <template #unplanned><p>{{ effect }}</p></template>

@@ -69,7 +69,7 @@ watch(
     plan.value = null;
     if (chosen === '') return;
     void planning.runLatest(async () => {
-      const made = await backend.planWitness(clusterId, chosen);
+      const made = await backend.planQDevice(clusterId, chosen);
       // Another host may have been chosen meanwhile.
       if (hostId.value === chosen) plan.value = made;
     });
@@ -77,7 +77,7 @@ watch(
   { immediate: true },
 );
 
-const add = async (): Promise<void> => drawer.follow(await backend.addWitness(clusterId, hostId.value, answers()));
+const add = async (): Promise<void> => drawer.follow(await backend.addQDevice(clusterId, hostId.value, answers()));
 </script>
 
 <template>
@@ -85,9 +85,9 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     :title="`Add a QDevice to ${name}`"
     description="An external host that provides a tie-breaking vote."
     :width="600"
-    data-testid="witness-dialog"
+    data-testid="qdevice-dialog"
     action="Add"
-    action-test-id="witness-confirm"
+    action-test-id="qdevice-confirm"
     :disabled="plan === null || !isComplete"
     :act="add"
     @close="emit('close')"
@@ -117,7 +117,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
       >
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>
-      <p v-if="typed !== null" class="muted small-text" data-testid="witness-from-draft">
+      <p v-if="typed !== null" class="muted small-text" data-testid="qdevice-from-draft">
         <template v-if="otherAddress !== null"
           >The nodes will connect to the QDevice at {{ otherAddress }}, not at {{ typed.host }}.</template
         >
@@ -132,7 +132,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
         :plan="plan.procedure"
       />
       <template v-else>
-        <div class="words stack-2" data-testid="witness-plan">
+        <div class="words stack-2" data-testid="qdevice-plan">
           <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
         </div>
         <DependentAnswers :answers="plan.dependents" />

@@ -90,7 +90,7 @@ const ports = steady(() =>
 );
 const device = steady(() => {
   const running = findLiveDevice(cluster, fleet.allHosts, whatIf.value);
-  const mark = showsEdits.value ? (draft.ring.witness?.mark ?? null) : null;
+  const mark = showsEdits.value ? (draft.ring.qdevice?.mark ?? null) : null;
   return mark === null ? running : running === null ? drafted.device.value : { ...running, mark };
 });
 const look = steady(() => ({
@@ -125,7 +125,7 @@ function fail(key: string): void {
   const link = findLink(key);
   if (nodeId !== null) toggleFailed(nodeId);
   else if (link !== null) failLink(whatIf.value?.link === link ? null : link);
-  else if (key === 'witness') togglePart(QDEVICE_KEY);
+  else if (key === 'qdevice') togglePart(QDEVICE_KEY);
 }
 
 function press(key: string, event: PointerEvent): void {

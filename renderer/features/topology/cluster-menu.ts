@@ -97,7 +97,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       icon: Scale,
       isOnCanvas: true,
       ...blocked,
-      run: () => dialogs.open({ kind: hasQDevice ? 'remove-witness' : 'add-witness', clusterId }),
+      run: () => dialogs.open({ kind: hasQDevice ? 'remove-qdevice' : 'add-qdevice', clusterId }),
     }),
     ...when(changeLive, {
       kind: 'item',

@@ -162,11 +162,11 @@ export function findLiveDevice(
   hosts: readonly HostView[],
   failure: Failure | null,
 ): DeviceState | null {
-  const { witness } = cluster.quorum;
-  if (witness === undefined) return null;
-  const { label = 'Unknown', name = witness.host, sentence = '', tone } = qdeviceWords(cluster, hosts) ?? {};
+  const { witness: qdevice } = cluster.quorum;
+  if (qdevice === undefined) return null;
+  const { label = 'Unknown', name = qdevice.host, sentence = '', tone } = qdeviceWords(cluster, hosts) ?? {};
   const isFailed = failure?.parts.includes(QDEVICE_KEY) === true;
-  const state = isFailed ? 'failed' : tone === 'good' ? count(witness.votes, 'vote') : label.toLowerCase();
+  const state = isFailed ? 'failed' : tone === 'good' ? count(qdevice.votes, 'vote') : label.toLowerCase();
   const voters = listDeviceVoters(cluster);
   return { host: name, mark: null, state, isDown: isFailed || tone === 'warn', voters, label, details: sentence };
 }

@@ -95,11 +95,11 @@ type OpenDialog =
   | { readonly kind: 'standby' | 'mark-off' | 'wake'; readonly clusterId: string; readonly nodeId: number }
   /** `typed`: the QDevice host that a draft of corosync.conf names, and a sentence about its other settings. */
   | {
-      readonly kind: 'add-witness';
+      readonly kind: 'add-qdevice';
       readonly clusterId: string;
       readonly typed?: { readonly host: string; readonly note: string };
     }
-  | { readonly kind: 'remove-witness'; readonly clusterId: string }
+  | { readonly kind: 'remove-qdevice'; readonly clusterId: string }
   /** `link`: null to add one. */
   | { readonly kind: 'addresses'; readonly clusterId: string; readonly link: number | null }
   /** `nodeId`: null for the cluster itself. */

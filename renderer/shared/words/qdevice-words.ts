@@ -17,11 +17,11 @@ export function qdeviceWords(
   { engine, members, quorum, reportedBy }: ClusterView,
   hosts: readonly HostView[],
 ): QDeviceWords | null {
-  const { witness } = quorum;
-  if (witness === undefined || reportedBy === null) return null;
-  const known = hosts.find(({ host, report }) => host.address === witness.host || report?.hostname === witness.host);
-  const name = known?.host.name ?? witness.host;
-  if (witness.votes === 0) {
+  const { witness: qdevice } = quorum;
+  if (qdevice === undefined || reportedBy === null) return null;
+  const known = hosts.find(({ host, report }) => host.address === qdevice.host || report?.hostname === qdevice.host);
+  const name = known?.host.name ?? qdevice.host;
+  if (qdevice.votes === 0) {
     return {
       name,
       tone: 'quiet',
@@ -30,7 +30,7 @@ export function qdeviceWords(
     };
   }
   const present = members.filter(({ state }) => state === 'member').length;
-  if (witness.members.some(({ votes }) => votes)) {
+  if (qdevice.members.some(({ votes }) => votes)) {
     const sentence =
       present < members.length
         ? 'The QDevice vote keeps the remaining nodes quorate.'
@@ -51,21 +51,21 @@ export function qdeviceWords(
     label,
     sentence: observed + risk,
   });
-  if (witness.members.length > 0 && witness.members.every(({ client }) => client === 'none'))
+  if (qdevice.members.length > 0 && qdevice.members.every(({ client }) => client === 'none'))
     return warn(
       'No client',
       'No QDevice client is registered on any node: corosync-qdevice is stopped or has rejected its configuration.',
     );
   if (present < members.length) return warn('No vote', 'The QDevice is unreachable, or is voting for the other nodes.');
   // Only the bundled engine reports whether the server responds. Corosync knows only its local client.
-  return engine === BUNDLED && witness.members.every(({ client }) => client === 'silent')
+  return engine === BUNDLED && qdevice.members.every(({ client }) => client === 'silent')
     ? warn('Unreachable', 'The QDevice is not responding.')
     : warn('No vote', 'The QDevice clients are not voting. The server may be unreachable, or may be rejecting them.');
 }
 
 /** Why this cluster should have a QDevice; null when it has one, or an odd number of nodes. */
 export function whyQDevice({ capabilities, members, quorum }: ClusterView): string | null {
-  if (!capabilities.changeWitness || quorum.witness !== undefined || members.length % 2 === 1) return null;
+  if (!capabilities.changeQDevice || quorum.witness !== undefined || members.length % 2 === 1) return null;
   if (!capabilities.ackByMajority && quorum.flags.includes('2Node'))
     return 'With two_node, both nodes keep quorum when the network between them fails. Only fencing prevents split brain.';
   const [one, many] = capabilities.shareFiles
@@ -78,11 +78,11 @@ export function whyQDevice({ capabilities, members, quorum }: ClusterView): stri
 
 /** The name of the cluster that this host is the QDevice of; null for others. */
 export const qdeviceCluster = ({ host, report }: HostView, clusters: readonly ClusterView[]): string | null =>
-  clusters.find(({ quorum: { witness } }) => {
+  clusters.find(({ quorum: { witness: qdevice } }) => {
     const names = [host.address, report?.hostname, ...(report?.addresses.map(({ address }) => address) ?? [])];
-    return witness !== undefined && names.includes(witness.host);
+    return qdevice !== undefined && names.includes(qdevice.host);
   })?.name ?? null;
 
 /** Only a demo without a QDevice hides the button. On a real cluster it names the command to use, and null is an open file. */
 export const offersQDevice = (cluster: ClusterView | null): boolean =>
-  cluster?.simulated !== true || cluster.capabilities.changeWitness;
+  cluster?.simulated !== true || cluster.capabilities.changeQDevice;

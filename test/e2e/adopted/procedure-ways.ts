@@ -64,8 +64,11 @@ const action = (entry: Way['entry'], reached: Find): Way => ({ entry, reached, r
 
 function withQDevice(type: RealType): Snapshot {
   const snapshot = snapshotOfType(type, { nodes: 2 });
-  const witness = { host: 'qnetd.example', votes: 1, members: [] };
-  const clusters = snapshot.clusters.map((cluster) => ({ ...cluster, quorum: { ...cluster.quorum, witness } }));
+  const qdevice = { host: 'qnetd.example', votes: 1, members: [] };
+  const clusters = snapshot.clusters.map((cluster) => ({
+    ...cluster,
+    quorum: { ...cluster.quorum, witness: qdevice },
+  }));
   return { ...snapshot, clusters };
 }
 

@@ -74,7 +74,7 @@ test('a fragile file gets advice instead of a green check mark, and the buttons 
   await view.page.keyboard.press('Control+z');
   await at('advice-two-nodes-no-qdevice').getByRole('button', { name: 'Add QDevice' }).click();
   await view.page.getByLabel('QDevice host').press('Escape');
-  await shows('witness', 'qnetd');
+  await shows('qdevice', 'qnetd');
   await open([3, 1, 1], 2);
   await at('advice-node-holds-majority').getByRole('button', { name: 'Give every node one vote' }).click();
   await shows('problems', 'No problems found');

@@ -119,19 +119,19 @@ test('a deleted node and a typed QDevice lead to their procedures, one after the
   await button('Remove demo3…').waitFor({ state: 'detached' });
   await waitForText('problems', 'A QDevice cannot be set up by editing corosync.conf');
   await button('Set up the QDevice…').click();
-  assert.equal(await at('witness-dialog').getByLabel('Host', { exact: true }).inputValue(), demo.hostId('spare1'));
-  await waitForText('witness-from-draft', 'The QDevice will use the ffsplit algorithm');
+  assert.equal(await at('qdevice-dialog').getByLabel('Host', { exact: true }).inputValue(), demo.hostId('spare1'));
+  await waitForText('qdevice-from-draft', 'The QDevice will use the ffsplit algorithm');
   await check('typed-qdevice');
-  await run(at('witness-confirm'), 'add-witness');
+  await run(at('qdevice-confirm'), 'add-qdevice');
   assert.equal(deviceOf(await readConf())?.host, '192.0.2.14');
   await at('apply').and(page.locator(':enabled')).waitFor();
-  await page.locator('[data-part="witness"]').dblclick();
+  await page.locator('[data-part="qdevice"]').dblclick();
   assert.equal(await page.getByLabel('QDevice tie-breaker').inputValue(), 'highest');
   await page.keyboard.press('Escape');
   await button('Discard changes').click();
-  await page.locator('[data-part="witness"]').click({ button: 'right' });
+  await page.locator('[data-part="qdevice"]').click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Remove QDevice…' }).click();
-  await run(at('remove-witness-confirm'), 'remove-witness');
+  await run(at('remove-qdevice-confirm'), 'remove-qdevice');
   assert.equal(deviceOf(await readConf()), null);
 });
 
@@ -180,9 +180,9 @@ test('the keyboard alone adds, renames and removes a node and a QDevice, and und
   await page.getByLabel('QDevice host').fill('arbiter');
   await check('file-qdevice');
   await press('Enter');
-  await waitForText('witness', 'arbiter');
+  await waitForText('qdevice', 'arbiter');
   await waitForText('draft-quorum', '3 votes');
-  await hasFocus(page.locator('[data-part="witness"]'));
+  await hasFocus(page.locator('[data-part="qdevice"]'));
   await press('Delete');
   await waitForText('draft-quorum', '2 votes');
   await press('Control+z');

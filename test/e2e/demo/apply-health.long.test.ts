@@ -58,8 +58,8 @@ test('a split brain refuses Keep and every new change, but not the rollback', as
     () => api.join(id, [spare]),
     () => api.planRemoval(id, [1]),
     () => api.removeNodes(id, [1], true),
-    () => api.addWitness(id, spare),
-    () => api.removeWitness(id),
+    () => api.addQDevice(id, spare),
+    () => api.removeQDevice(id),
     () => api.changeLive(id, { kind: 'remove-link', link: 1 }),
     () => api.dissolve(id),
   ])

@@ -295,23 +295,23 @@ test('a link moves to another network, where it can still be cut, and a node get
   await demo.waitFor('its host name', () => demo.app.snapshot().hosts[1]?.report?.hostname === 'second');
 });
 
-test('two nodes get a witness, with which one of them goes on alone, and notices when the witness is cut off', async () => {
+test('two nodes get a QDevice, with which one of them goes on alone, and notices when the QDevice is cut off', async () => {
   const { id } = demo.cluster();
   await demo.done(demo.api.removeNodes(id, [2], false));
   await demo.waitFor('two', () => isWhole('demo1 demo3') && demo.cluster().members.length === 2);
   await inSync('demo1', 'demo3');
-  await demo.done(demo.api.addWitness(id, demo.hostId('spare1')));
+  await demo.done(demo.api.addQDevice(id, demo.hostId('spare1')));
   await demo.api.labKill('demo3');
   await demo.waitFor('one node that writes', () => isWhole('demo1'));
   assert.deepEqual(await write('demo1', 'with-witness', 'yes'), { kind: 'done' });
   await demo.api.labCut(['spare1']);
-  await demo.waitFor('a silent witness', () => demo.cluster().quorum.witness?.members[0]?.client !== 'answers');
+  await demo.waitFor('a silent QDevice', () => demo.cluster().quorum.witness?.members[0]?.client !== 'answers');
   await demo.api.labHeal();
   await demo.api.labStart('demo3');
   await hasFile('demo3', 'with-witness', 'yes');
   await demo.waitFor('the ring', () => isWhole('demo1 demo3'));
   await inSync('demo1', 'demo3');
-  await demo.done(demo.api.removeWitness(id));
+  await demo.done(demo.api.removeQDevice(id));
 });
 
 test('what needs a real machine is refused with a sentence', async () => {

@@ -245,11 +245,11 @@ test('every dialog is found', async () => {
   const files = globSync('**/*.vue', { cwd: join(project, 'renderer') })
     .filter(
       (file) =>
-        !file.startsWith('ui/') &&
-        file !== 'operation/ProcedureDialog.vue' &&
+        !file.startsWith('shared/ui/') &&
+        file !== 'features/operation/ProcedureDialog.vue' &&
         /<(Action|Procedure)?Dialog\b|role="dialog"/.test(readFileSync(join(project, 'renderer', file), 'utf8')),
     )
-    .map((file) => file.replace(/\.vue$/, ''));
+    .map((file) => file.replaceAll(/^(features|shared)\/|\.vue$/g, ''));
   assert.deepEqual([...Object.keys(OPENED), ...Object.keys(LISTED)].sort(), files.sort());
   const failures: string[] = [];
   for (const [query, title] of Object.values(OPENED)) {

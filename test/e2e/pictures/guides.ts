@@ -129,10 +129,10 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await page.getByTestId('cluster-menu').click();
     await page.getByRole('menuitem', { name: 'Add a QDevice…' }).click();
     await page
-      .getByTestId('witness-dialog')
+      .getByTestId('qdevice-dialog')
       .getByLabel('Host')
       .selectOption({ value: scene.demo.hostId('spare2') });
-    await page.getByTestId('witness-plan').waitFor();
+    await page.getByTestId('qdevice-plan').waitFor();
     await scene.capture();
     await click(page, 'Add');
     await page.getByTestId('quorum-summary').getByText('5 of 5 votes').waitFor();

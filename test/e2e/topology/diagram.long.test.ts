@@ -219,6 +219,6 @@ test('the QDevice dialog preselects the host that has corosync-qnetd', async () 
   await at('host-spare2').waitFor();
   await at('cluster-menu').click();
   await page.getByRole('menuitem', { name: 'Add a QDevice…' }).click();
-  assert.equal(await at('witness-dialog').getByLabel('Host').inputValue(), 'free-2');
+  assert.equal(await at('qdevice-dialog').getByLabel('Host').inputValue(), 'free-2');
   assert.deepEqual(view.complaints, []);
 });

@@ -36,9 +36,9 @@ async function ensureQDevice(rig: CorosyncRig): Promise<void> {
 pcs quorum device add model net host=${server.name} algorithm=lms`);
   } else {
     const { id } = viewOf(rig);
-    const { procedure } = await app.api.planWitness(id, hostIdOf(rig, server));
+    const { procedure } = await app.api.planQDevice(id, hostIdOf(rig, server));
     const confirmed = procedure?.confirmations.map((confirmation) => confirmation.id) ?? [];
-    await waitForOperation(rig, app.api.addWitness(id, hostIdOf(rig, server), { confirmed, passwords: {} }));
+    await waitForOperation(rig, app.api.addQDevice(id, hostIdOf(rig, server), { confirmed, passwords: {} }));
   }
   await last.runOnConsole(waitFor(allVote(rig), 90));
 }

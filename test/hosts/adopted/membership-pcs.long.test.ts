@@ -91,7 +91,7 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
     const id = await ours.findCluster(cluster.nodes);
     const starts = await readStarts(cluster.nodes);
     await checkFootprint(cluster.lab.hosts, 'QDevice', () =>
-      ours.finish(ours.app.api.addWitness(id, ours.hostId(qnetd))),
+      ours.finish(ours.app.api.addQDevice(id, ours.hostId(qnetd))),
     );
     const states = await readHostStates(cluster.nodes);
     assert.deepEqual(states, byHand.qdevice);
@@ -133,7 +133,7 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
     const starts = await readStarts([hp1, hp2]);
     const plan = await ours.app.api.planQDeviceRemoval(id);
     assert.ok(plan && listCommands(plan).includes('pcs quorum device remove'));
-    await ours.finish(ours.app.api.removeWitness(id));
+    await ours.finish(ours.app.api.removeQDevice(id));
     const states = await readHostStates([hp1, hp2]);
     assert.deepEqual(states, byHand.noQDevice);
     assert.match(states['hp1'] ?? '', /two_node: 1/);

@@ -189,8 +189,8 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       () => app.api.applyConf(id(), { text, baseDigest: file.digest, method: 'reload', confirmWithinMs: 60_000 }),
       () => app.api.join(id(), [other]),
       () => app.api.removeNodes(id(), [3], true),
-      () => app.api.addWitness(id(), other),
-      () => app.api.removeWitness(id()),
+      () => app.api.addQDevice(id(), other),
+      () => app.api.removeQDevice(id()),
     ])
       await assert.rejects(call(), /during a split brain: the partitions \(hp1, hp2\) and \(hp3\) each have quorum/);
     assert.notDeepEqual((await app.api.planRepair(id(), {})).causes, []);

@@ -6,7 +6,7 @@ import { connect, installAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 
-describe('a host without an agent becomes the witness', { skip: whyNoHosts() }, () => {
+describe('a host without an agent becomes the QDevice', { skip: whyNoHosts() }, () => {
   let lab: HostLab;
   let hosts: readonly [Host, Host, Host];
 

@@ -10,7 +10,7 @@ import { whyNoLab } from '../lab-nodes.ts';
 
 const AROUND = {
   nodes: ['192.0.2.1', 'fd00::1'],
-  witnesses: [],
+  qdevices: [],
   isWitness: true,
   clusterPorts: [{ first: 5403, last: 5412 }],
   sshPorts: [22],

@@ -138,7 +138,7 @@ describe('the packets of guests', { skip: whyNoLab }, () => {
   test("the node's policy_forward holds for what it routes, not for what it bridges", async () => {
     const around = {
       nodes: [],
-      witnesses: [],
+      qdevices: [],
       isWitness: false,
       clusterPorts: [{ first: 5405, last: 5405 }],
       sshPorts: [22],

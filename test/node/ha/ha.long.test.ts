@@ -223,7 +223,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
 
   void test('a migration whose source is killed in the middle ends with one copy', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
-    const [target = '', witness = ''] = others(place);
+    const [target = '', qdevice = ''] = others(place);
     const was = lab.sharedPulse(SHARED) ?? assert.fail('it has no pulse');
     const { ended } = lab.begin(place, `qm migrate ${SHARED} ${target} --online`);
     const journal = join(lab.directory, 'nodes', target, `var/lib/ringmaster/moves/${SHARED}.json`);
@@ -232,7 +232,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     lab.good('kill', place);
     await ended;
     await until('a new boot', 60_000, () => (lab.sharedPulse(SHARED)?.boots ?? 0) > was.boots);
-    assert.notEqual(placeOf(witness, SHARED), place);
+    assert.notEqual(placeOf(qdevice, SHARED), place);
     lab.good('start', place);
     await whole();
   });

@@ -88,7 +88,7 @@ export const CASES: readonly (readonly [name: string, changed: Series, alerts: r
     ['RingmasterMemberMissing', 'RingmasterNoVoteToSpare'],
   ],
   [
-    'a witness without its vote',
+    'a QDevice without its vote',
     {
       'ha_cluster_corosync_member_votes{node_id="0"}': '0x30',
     },

@@ -11,7 +11,7 @@ const write = (name: string): string => `echo "$(hostname)" | dd of=/etc/pve/${n
 
 export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void {
   describe(
-    `two nodes and a witness on the engine ${engine}`,
+    `two nodes and a QDevice on the engine ${engine}`,
     {
       skip: engine === 'corosync' ? whyNoCorosyncLab : whyNoLab,
     },
@@ -37,7 +37,7 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         });
       });
 
-      test('"pvecm qdevice remove --dry-run" asks the dependents, and leaves the witness', () => {
+      test('"pvecm qdevice remove --dry-run" asks the dependents, and leaves the QDevice', () => {
         assert.match(lab.run('pve1', 'pvecm qdevice remove --dry-run'), /^Not affected: Guests, HA/m);
         assert.ok(isWhole());
       });
@@ -46,7 +46,7 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         lab.good('kill', 'pve1');
         await goesOn('pve2');
         lab.good('start', 'pve1');
-        await until('both nodes and the witness', 60_000, isWhole);
+        await until('both nodes and the QDevice', 60_000, isWhole);
         await lab.shows('pve1', 'cat /etc/pve/alone', 'pve2\n', 20_000);
       });
 
@@ -61,19 +61,19 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         const written = NODES.filter((node) => lab.on(node, write('one')).code === 0);
         assert.deepEqual(written, quorateNodes());
         lab.run('pve1', 'nft delete table inet cut');
-        await until('both nodes and the witness', 60_000, isWhole);
+        await until('both nodes and the QDevice', 60_000, isWhole);
       });
 
-      test('the witness killed: both nodes go on, and count its vote again when it is back', async () => {
+      test('the QDevice killed: both nodes go on, and count its vote again when it is back', async () => {
         lab.good('kill', QDEVICE);
         await until('its vote is gone', noticedWithinMs, () => NODES.every((node) => lab.quorate(node, 2)));
         for (const node of NODES) lab.run(node, write(`without-${node}`));
         assert.match(lab.on('pve1', 'pvecm doctor').out, /^Warning: The QDevice \S+ is not voting\.$/m);
         lab.good('start', QDEVICE);
-        await until('both nodes and the witness', 60_000, isWhole);
+        await until('both nodes and the QDevice', 60_000, isWhole);
       });
 
-      test('a third node joins: the witness rests, and three votes are expected', async () => {
+      test('a third node joins: the QDevice rests, and three votes are expected', async () => {
         lab.run('spare2', 'pvecm add pve1');
         await until('three votes', 30_000, () => lab.quorate('spare2', 3));
         assert.match(
@@ -83,11 +83,11 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         assert.equal(lab.status('pve1')?.quorum.expectedVotes, 3);
       });
 
-      test('a dead node is removed: the witness votes again, also after a change that was rolled back', async () => {
+      test('a dead node is removed: the QDevice votes again, also after a change that was rolled back', async () => {
         lab.good('kill', 'pve2');
         await until('two votes', noticedWithinMs, () => lab.quorate('pve1', 2));
         lab.run('pve1', 'pvecm delnode pve2 --off --yes');
-        await until('the pair and the witness', 30_000, () => lab.quorate('pve1', 3));
+        await until('the pair and the QDevice', 30_000, () => lab.quorate('pve1', 3));
         lab.run(
           'pve1',
           "sed '1i # on trial' /etc/pve/corosync.conf > new && pvecm conf apply new --yes --confirm-within 60",
@@ -97,7 +97,7 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         await goesOn('pve1');
       });
 
-      test('the last node restarts, and a host joins: it goes on with the witness', async () => {
+      test('the last node restarts, and a host joins: it goes on with the QDevice', async () => {
         lab.run('pve1', 'pvecm delnode spare2 --off --yes');
         lab.good('kill', 'pve1');
         await lab.together(['start', 'pve1'], ['start', 'pve2']);
@@ -107,7 +107,7 @@ export function qdeviceSuite(engine: EngineKind, noticedWithinMs: number): void 
         lab.good('kill', 'pve1');
         await goesOn('pve2');
         lab.good('start', 'pve1');
-        await until('both nodes and the witness', 60_000, isWhole);
+        await until('both nodes and the QDevice', 60_000, isWhole);
       });
 
       test('"pvecm qdevice remove" leaves no trace of it', async () => {

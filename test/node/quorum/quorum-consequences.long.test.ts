@@ -16,7 +16,7 @@ const READER = { running: null, dialect: 'corosync3', hasTree: false } as const;
 
 /** qnetd has its own address in the network namespace of node 1, which stays when that node's Corosync is killed. */
 const QNETD = '10.99.0.100';
-const witness = (algorithm: string, ...more: string[]): string[] => [
+const qdevice = (algorithm: string, ...more: string[]): string[] => [
   'device {',
   'model: net',
   'timeout: 3000',
@@ -45,8 +45,8 @@ const FILES: readonly (readonly [readonly number[], readonly string[], string, s
   [[1, 1, 3], [TIE, 'wait_for_all: 1'], '1', '3 13'],
   [[1, 1, 1], ['expected_votes: 5'], '0', '3'],
   [[1, 1, 1, 1], ['expected_votes: 3'], '1', '4 34'],
-  [[1, 1], witness('ffsplit', 'votes: 1'), '1', '1 2'],
-  [[1, 1, 1], witness('lms'), '2', '23'],
+  [[1, 1], qdevice('ffsplit', 'votes: 1'), '1', '1 2'],
+  [[1, 1, 1], qdevice('lms'), '2', '23'],
 ];
 
 class Ring {
@@ -189,9 +189,9 @@ describe('the quorum of a file, as Corosync counts it', { skip, concurrency: 4, 
   );
 
   onRing(
-    'a survivor whose qdevice is down does not count the witness',
+    'a survivor whose qdevice is down does not count the QDevice',
     [1, 1],
-    witness('ffsplit', 'votes: 1'),
+    qdevice('ffsplit', 'votes: 1'),
     async (ring) => {
       await ring.whole();
       ring.killDaemon(2);

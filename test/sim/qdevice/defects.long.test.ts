@@ -16,7 +16,7 @@ const defects: readonly (Mutation & { readonly name: string })[] = [
     replace: 'if (members.length > 0 ||',
   },
   {
-    name: 'a witness without memory votes at once',
+    name: 'a QDevice without memory votes at once',
     file,
     find: 'current: null, last: null, halves: [] }',
     replace: 'current: nodes, last: null, halves: [] }',

@@ -16,10 +16,10 @@ export function qdeviceWeather(
   plan: Plan,
   trace: ((line: string) => void) | null = null,
 ): ReplicaRun & { readonly halves: number } {
-  let witness: QDeviceHost | null = null;
+  let qdevice: QDeviceHost | null = null;
   const { acknowledged, answers, breach } = replicaWeather(plan, trace, (simulation, replicas) => {
-    witness = new QDeviceHost(simulation, replicas);
-    return witness;
+    qdevice = new QDeviceHost(simulation, replicas);
+    return qdevice;
   });
-  return { acknowledged, answers, breach, halves: (witness as QDeviceHost | null)?.halves ?? 0 };
+  return { acknowledged, answers, breach, halves: (qdevice as QDeviceHost | null)?.halves ?? 0 };
 }

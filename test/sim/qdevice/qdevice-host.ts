@@ -22,7 +22,7 @@ export class QDeviceHost implements Application {
   private readonly cut = new Set<NodeId>();
   private disk: QDeviceMemory | null = null;
   /** Null while it is down. */
-  private witness: QDeviceState | null = startQDevice(null);
+  private qdevice: QDeviceState | null = startQDevice(null);
   /** Counts its starts. A question never reaches a later process: it is sent over TLS, and the connection ends with the process. */
   private starts = 1;
   private readonly synced = new Map<NodeId, RingId>();
@@ -51,7 +51,7 @@ export class QDeviceHost implements Application {
   delivered(node: SimulatedNode, from: NodeId, payload: Uint8Array): void {
     if (payload[0] !== MARK) return this.replicas.delivered(node, from, payload);
     const message = decodeQuorumMessage(payload.subarray(1));
-    if (!message.ok || message.value.kind !== 'witness') throw new Error('a message about the witness is damaged');
+    if (!message.ok || message.value.kind !== 'qdevice') throw new Error('a message about the QDevice is damaged');
     const { halved } = node.quorum;
     node.stepQuorum({ ...message.value, node: from });
     if (!halved && node.quorum.halved) this.halves += 1;
@@ -75,9 +75,9 @@ export class QDeviceHost implements Application {
     const synced = this.synced.get(node.id) ?? null;
     const question = { ...matter, node: node.id, synced, nodes: this.simulation.plan.nodes, version: 1 };
     this.simulation.later(this.delay(), () => {
-      if (this.witness === null || this.starts !== starts) return;
-      const { answer, state } = askQDevice(this.witness, question);
-      this.witness = state;
+      if (this.qdevice === null || this.starts !== starts) return;
+      const { answer, state } = askQDevice(this.qdevice, question);
+      this.qdevice = state;
       this.disk = state.memory;
       // It dies after its memory is on disk, and before its answer is sent.
       if (this.simulation.chance.happens(0.01)) return this.restart();
@@ -88,7 +88,7 @@ export class QDeviceHost implements Application {
   private tell(node: SimulatedNode, life: number, ring: RingId, votes: boolean): void {
     if (!node.up || node.life !== life || this.simulation.now < node.pausedUntil) return;
     if (node.quorum.contacts.get(node.id) === votes) return;
-    const words = encodeQuorumMessage({ kind: 'witness', ring, votes });
+    const words = encodeQuorumMessage({ kind: 'qdevice', ring, votes });
     this.simulation.multicast(node, Uint8Array.from([MARK, ...words]));
   }
 
@@ -103,13 +103,13 @@ export class QDeviceHost implements Application {
   }
 
   private restart(): void {
-    this.witness = null;
+    this.qdevice = null;
     this.starts += 1;
     if (this.simulation.chance.happens(0.3)) {
       this.disk = null;
-      this.simulation.note('the witness loses its disk');
+      this.simulation.note('the QDevice loses its disk');
     }
-    this.simulation.later(this.rest(), () => (this.witness ??= startQDevice(this.disk)));
+    this.simulation.later(this.rest(), () => (this.qdevice ??= startQDevice(this.disk)));
   }
 
   /** Some answers take longer than several changes of the ring. */

@@ -403,9 +403,9 @@ export class ReplicaNodes implements Application {
     const voters = [...this.votes].map(([nodeId, votes]) => {
       return { nodeId, votes, state: members.includes(nodeId) ? 'member' : 'absent' } as const;
     });
-    const witness = rules.witness > 0 ? { witness: {} } : {};
+    const qdevice = rules.qdevice > 0 ? { witness: {} } : {};
     return {
-      ...treeVotes('totem', { ...status, ...witness }, voters),
+      ...treeVotes('totem', { ...status, ...qdevice }, voters),
       quorate: node.standing().quorate,
       expected: status.expectedVotes,
       votes: this.votes,

@@ -65,11 +65,11 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
     /while another node was down/,
   ],
   [
-    'the witness is taken for granted',
+    'the QDevice is taken for granted',
     sees(({ cluster: { quorum, ...cluster } }) => ({
-      cluster: { ...cluster, witnessAway: false, quorum: { ...quorum, totalVotes: quorum.expectedVotes } },
+      cluster: { ...cluster, qdeviceAway: false, quorum: { ...quorum, totalVotes: quorum.expectedVotes } },
     })),
-    'the witness fails',
+    'the QDevice fails',
     /without a quorum/,
   ],
   ['an order to reboot is forgotten', nodesSay({ isRebooting: false }), 'the leader dies', /told twice to reboot/],
@@ -97,7 +97,7 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
 
 /** Each defect needs its cluster: the QDevice is in that of two nodes, and only five nodes keep quorum without two. */
 const seedFor = (fault: keyof typeof FAULTS): number =>
-  fault === 'the witness fails' ? 8 : fault === 'another node is cut off' ? 7 : WITH_CEPH;
+  fault === 'the QDevice fails' ? 8 : fault === 'another node is cut off' ? 7 : WITH_CEPH;
 const WITH_CEPH = 13;
 
 describe('the simulation finds a planted defect', () => {

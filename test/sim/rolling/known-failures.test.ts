@@ -81,7 +81,7 @@ describe('the plan', () => {
     assert.equal(world.services[0]?.node, 'pve1');
   });
 
-  test('refuses the one of two nodes without which the other has no quorum, unless a witness votes', async () => {
+  test('refuses the one of two nodes without which the other has no quorum, unless a QDevice votes', async () => {
     const obstacles = async (shape: Partial<Shape>) => (await planOf(cluster({ nodes: 2, ...shape }))).obstacles;
     assert.match((await obstacles({ deciding: 'tree' })).join('\n'), /^Without pve1 .*Add a QDevice.*skip pve1\.$/);
     assert.deepEqual(await obstacles({ deciding: 'tree', hasQDevice: true }), []);

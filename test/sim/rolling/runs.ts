@@ -166,7 +166,7 @@ export const FAULTS = {
   },
   'a link fails': (sim) => (inTurn(sim).isLinkDown = true),
   'a storage fails': (sim) => (inTurn(sim).isStorageDown = true),
-  'the witness fails': ({ world }) => (world.isQDeviceAway = world.shape.hasQDevice === true),
+  'the QDevice fails': ({ world }) => (world.isQDeviceAway = world.shape.hasQDevice === true),
   'Ceph falls silent': ({ world }) => (world.ceph = 'silent'),
   'the update fails': ({ world }) => (world.failsNextUpdate = true),
   'the check-up finds something': ({ world }) => world.findings.push(NEW_FINDING),

@@ -213,7 +213,7 @@ export class World {
         linksDown: up.flatMap(({ isLinkDown, nodeId }) => (isLinkDown ? { link: 1, nodes: [0, nodeId] as const } : [])),
         hasFiles: true,
         apart: [],
-        witnessAway: this.isQDeviceAway,
+        qdeviceAway: this.isQDeviceAway,
         underWay: [],
       },
       nodes: new Map(up.map((node) => [node.name, ok(own(node))])),

@@ -64,7 +64,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     holdWrites: () => undefined,
     ...confPorts(machine, change),
     // These files name none.
-    witness: {
+    qdevice: {
       protectQuorum: () => undefined,
       prepare: async () => null,
       take: async () => [],

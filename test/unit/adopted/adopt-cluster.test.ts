@@ -16,8 +16,8 @@ import { conf, digest, facts, NAMES, NO_SUCH_FILE, observe, recorded, reportOf, 
 
 function adopted(nodes: readonly { readonly name: string; readonly facts: HostReading; readonly live?: boolean }[]) {
   const asked = nodes.map(({ name, facts: own, live = true }) => ({ hostId: `host-${name}`, name, facts: own, live }));
-  const witnesses = asked.map(({ hostId, facts: own, live }) => reportOf(hostId, own, live));
-  const view = clusterView('payroll', 'payroll', witnesses, [], null, 0);
+  const reporters = asked.map(({ hostId, facts: own, live }) => reportOf(hostId, own, live));
+  const view = clusterView('payroll', 'payroll', reporters, [], null, 0);
   assert.ok(view !== null);
   const cluster = adoptedCluster(asked, view.members);
   assert.ok(cluster !== null);

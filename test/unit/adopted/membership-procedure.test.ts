@@ -99,9 +99,9 @@ test('fault tolerance counts two_node, a QDevice and the nodes that are offline'
     );
     return `totem {\ncluster_name: c\n}\nnodelist {\n${nodes.join('')}}\nquorum {\nprovider: corosync_votequorum\n${quorum}\n}\n`;
   };
-  const faults = (offline: readonly number[] = [], witnessAway = false) => ({
+  const faults = (offline: readonly number[] = [], qdeviceAway = false) => ({
     status: { members: offline.map((nodeId) => ({ nodeId, state: 'absent' })) },
-    view: { facts: { witnessAway } },
+    view: { facts: { qdeviceAway } },
   });
   assert.deepEqual(compareTolerance(faults(), conf(3), conf(2)), { before: 1, after: 0 });
   assert.deepEqual(compareTolerance(faults(), conf(3), conf(2, 'two_node: 1')), { before: 1, after: 1 });

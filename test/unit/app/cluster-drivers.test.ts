@@ -20,8 +20,8 @@ const CALLS: Record<
   separation: ['planSeparation', 'separateNode'],
   rename: ['planRename', 'renameNode'],
   leftovers: ['cleanUp'],
-  qdevice: ['planWitness', 'addWitness'],
-  qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],
+  qdevice: ['planQDevice', 'addQDevice'],
+  qdeviceRemoval: ['planQDeviceRemoval', 'removeQDevice'],
   dissolution: ['dissolve', 'dependents'],
   liveChange: ['planLiveChange', 'changeLive'],
   addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
@@ -80,7 +80,7 @@ for (const [type, kind] of Object.entries(KINDS)) {
 }
 
 test('an error names the procedure that was asked for, and the tool of that cluster', async () => {
-  await assert.rejects(apiOf(KINDS.crm).removeWitness('prod'), /QDevice on prod\..*crm cluster remove --qdevice/);
+  await assert.rejects(apiOf(KINDS.crm).removeQDevice('prod'), /QDevice on prod\..*crm cluster remove --qdevice/);
   await assert.rejects(apiOf(KINDS.proxmox).removeFromHa('prod', ['vm:100']), /HA resources .*“ha-manager”/);
   await assert.rejects(apiOf(KINDS.pcs).dissolve('prod'), /dissolve the cluster .*“pcs cluster destroy --all”/);
 });

@@ -5,11 +5,11 @@ import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { AgentHostReport as HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';
-import { report, view, witness, type Scene } from './node-reports.ts';
+import { report, view, reporter, type Scene } from './node-reports.ts';
 
 describe('the picture of a cluster', () => {
   test('takes no removed host for the new node that got its id', () => {
-    const old = witness({ local: 3, ring: [], state: { kind: 'down', reason: 'it was removed' } });
+    const old = reporter({ local: 3, ring: [], state: { kind: 'down', reason: 'it was removed' } });
     const removed = {
       ...old,
       report: {
@@ -18,7 +18,7 @@ describe('the picture of a cluster', () => {
         addresses: [{ interface: 'e', address: '10.9.9.9', prefix: 24, family: 4 }],
       },
     } as const;
-    const seen = view(witness({ local: 1 }), witness({ local: 2 }), removed);
+    const seen = view(reporter({ local: 1 }), reporter({ local: 2 }), removed);
     assert.deepEqual(
       seen.members.map(({ hostId, status }) => [hostId, status.state]),
       [
@@ -30,7 +30,7 @@ describe('the picture of a cluster', () => {
   });
 
   test('names the nodes that reach each other only through a third, without which the cluster would stop', () => {
-    const [two, three] = [2, 3].map((local) => witness({ local }));
+    const [two, three] = [2, 3].map((local) => reporter({ local }));
     assert.ok(two?.report.engine && three?.report.engine);
     const down = { link: 0, address: '', connected: false, state: 'down', since: null, latencyUs: null, mtu: null };
     const detours = [{ from: nodeId(2), to: nodeId(3), through: nodeId(1) }];
@@ -45,7 +45,7 @@ describe('the picture of a cluster', () => {
         },
       },
     });
-    const seen = view(broken(two, 3), broken(three, 2), witness({ local: 1 }));
+    const seen = view(broken(two, 3), broken(three, 2), reporter({ local: 1 }));
     assert.equal(
       seen.health.headline,
       'pve2 and pve3 reach each other only through pve1. One failure makes the cluster read-only.',
@@ -57,7 +57,7 @@ describe('the picture of a cluster', () => {
   });
 
   test('with every node there it is quorate and says so', () => {
-    const seen = view(witness({ local: 1 }), witness({ local: 2 }), witness({ local: 3 }));
+    const seen = view(reporter({ local: 1 }), reporter({ local: 2 }), reporter({ local: 3 }));
     assert.equal(seen.summary, 'Quorate: 3 of 3 votes, 2 needed.');
     assert.equal(seen.writability, 'writable');
     assert.equal(seen.ringId, '1.20');
@@ -76,16 +76,16 @@ describe('the picture of a cluster', () => {
     );
   });
   test('without quorum it says what is missing', () => {
-    const seen = view(witness({ local: 1, ring: [1] }), witness({ local: 2 }, false), witness({ local: 3 }, false));
+    const seen = view(reporter({ local: 1, ring: [1] }), reporter({ local: 2 }, false), reporter({ local: 3 }, false));
     assert.equal(seen.summary, 'No quorum: 1 of 3 votes, 2 needed.');
     assert.equal(seen.health.headline, 'pve2 and pve3 are offline. Read-only until one more node returns.');
     assert.equal(seen.writability, 'read-only');
-    const five = view(witness({ local: 1, nodes: 5, ring: [1] }));
+    const five = view(reporter({ local: 1, nodes: 5, ring: [1] }));
     assert.match(five.health.headline, /until 2 more nodes return\.$/);
   });
   test('the vote of a QDevice counts among the ways back to quorum', () => {
     const headline = (ring: readonly number[]): string => {
-      const host = witness({ local: 1, nodes: 4, ring });
+      const host = reporter({ local: 1, nodes: 4, ring });
       const engine = host.report.engine ?? assert.fail();
       const members = ring.map((id) => ({ nodeId: nodeId(id), votes: false, client: 'answers' as const }));
       const device = { host: 'q', votes: 1, members };
@@ -96,8 +96,8 @@ describe('the picture of a cluster', () => {
     assert.match(headline([1, 2]), /\. Read-only until the QDevice votes, or one more node returns\.$/);
   });
   test('the quorate side of a partition is believed, whichever report comes first', () => {
-    const minority = witness({ local: 1, ring: [1] });
-    const majority = witness({ local: 2, ring: [2, 3] });
+    const minority = reporter({ local: 1, ring: [1] });
+    const majority = reporter({ local: 2, ring: [2, 3] });
     for (const order of [
       [minority, majority],
       [majority, minority],
@@ -111,39 +111,39 @@ describe('the picture of a cluster', () => {
     }
   });
   test('a node whose engine hangs and still counts all five is not believed: four say that they are in a newer ring', () => {
-    const hung = witness({ local: 5, nodes: 5 });
-    const others = [1, 2, 3, 4].map((local) => witness({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 }));
-    for (const witnesses of [
+    const hung = reporter({ local: 5, nodes: 5 });
+    const others = [1, 2, 3, 4].map((local) => reporter({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 }));
+    for (const reporters of [
       [hung, ...others],
       [...others, hung],
       [hung, ...others.slice(0, 1)],
     ]) {
-      const seen = view(...witnesses);
+      const seen = view(...reporters);
       assert.equal(seen.ringId, '1.24');
       assert.equal(seen.members[4]?.state, 'absent');
     }
   });
   test('a node that is cut off is not believed, neither before the others have a new ring nor while they form it', () => {
-    const alone = witness({ local: 5, nodes: 5, ring: [5], sequence: 0x28 });
-    const before = [1, 2, 3, 4].map((local) => witness({ local, nodes: 5 }));
+    const alone = reporter({ local: 5, nodes: 5, ring: [5], sequence: 0x28 });
+    const before = [1, 2, 3, 4].map((local) => reporter({ local, nodes: 5 }));
     assert.equal(view(alone, ...before).quorum.quorate, true);
-    const forming = [1, 2, 3, 4].map((local) => witness({ local, nodes: 5, state: { kind: 'forming' } }));
+    const forming = [1, 2, 3, 4].map((local) => reporter({ local, nodes: 5, state: { kind: 'forming' } }));
     assert.equal(view(alone, ...forming).engineState.kind, 'forming');
-    const after = [1, 2, 3, 4].map((local) => witness({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 }));
+    const after = [1, 2, 3, 4].map((local) => reporter({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 }));
     assert.equal(view(alone, ...forming.slice(0, 2), ...after.slice(2)).engineState.kind, 'forming');
     assert.equal(view(alone, ...after).ringId, '1.24');
   });
   test('the ring changes on the screen when most of its members are in the new one', () => {
-    const before = (local: number): HostReport => witness({ local, nodes: 5 });
-    const after = (local: number): HostReport => witness({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 });
+    const before = (local: number): HostReport => reporter({ local, nodes: 5 });
+    const after = (local: number): HostReport => reporter({ local, nodes: 5, ring: [1, 2, 3, 4], sequence: 0x24 });
     assert.equal(view(after(1), before(2), before(3), before(4)).ringId, '1.20');
     assert.equal(view(after(1), after(2), after(3), before(4)).ringId, '1.24');
   });
   test('a node whose /etc/pve or engine is dead is marked, with the reason, and the picture comes from another', () => {
     const seen = view(
-      witness({ local: 1, files: false }),
-      witness({ local: 2 }),
-      witness({ local: 3, state: { kind: 'down', reason: 'it does not answer' } }),
+      reporter({ local: 1, files: false }),
+      reporter({ local: 2 }),
+      reporter({ local: 3, state: { kind: 'down', reason: 'it does not answer' } }),
     );
     assert.equal(seen.reportedBy, 'h2');
     assert.deepEqual(
@@ -153,14 +153,14 @@ describe('the picture of a cluster', () => {
     assert.match(seen.health.headline, /^The cluster engine is down on pve3\..* Degraded: /);
   });
   test('a node whose engine is down is not believed over one that is in the ring', () => {
-    const down = witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } });
-    const seen = view(down, witness({ local: 2, ring: [2, 3] }));
+    const down = reporter({ local: 1, state: { kind: 'down', reason: 'it crashed' } });
+    const seen = view(down, reporter({ local: 2, ring: [2, 3] }));
     assert.equal(seen.reportedBy, 'h2');
     assert.equal(seen.members[0]?.runningVersion, null);
     assert.equal(seen.members[0]?.diskVersion, 3);
   });
   test('with every engine down the reason is shown and nobody is a member', () => {
-    const seen = view(witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
+    const seen = view(reporter({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
     assert.match(seen.health.headline, /^The cluster engine is down on pve1\..* The cluster is read-only\.$/);
     assert.deepEqual(seen.members[0]?.status, { state: 'stopped', isOut: true, responds: true, why: 'It crashed.' });
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
@@ -171,8 +171,8 @@ describe('the picture of a cluster', () => {
       reason: 'the program pmxcfs does not answer; it was paused',
       sinceMs: 400,
     } as const;
-    const silent = witness({ local: 1, state: { kind: 'down', reason: trouble.reason } });
-    const seen = view({ ...silent, report: { ...silent.report, trouble } }, witness({ local: 2, ring: [2, 3] }));
+    const silent = reporter({ local: 1, state: { kind: 'down', reason: trouble.reason } });
+    const seen = view({ ...silent, report: { ...silent.report, trouble } }, reporter({ local: 2, ring: [2, 3] }));
     assert.deepEqual(seen.members[0]?.status, {
       state: 'offline',
       isOut: true,
@@ -185,8 +185,8 @@ describe('the picture of a cluster', () => {
   });
   test('a member whose machine has a fault works, and asks for attention', () => {
     const trouble = { part: 'machine', reason: 'the disk of /var/log is full', sinceMs: null } as const;
-    const one = witness({ local: 1 });
-    const seen = view({ ...one, report: { ...one.report, trouble } }, witness({ local: 2 }));
+    const one = reporter({ local: 1 });
+    const seen = view({ ...one, report: { ...one.report, trouble } }, reporter({ local: 2 }));
     const [member] = seen.members;
     assert.deepEqual(
       [member?.machineFault, member?.trouble, member?.status],
@@ -196,8 +196,8 @@ describe('the picture of a cluster', () => {
     assert.match(seen.health.headline, /^pve\d: The disk of \/var\/log is full\.$/);
   });
   test('a node that runs alone tells why; without a cause only what is known is shown', () => {
-    const alone = witness({ local: 1, ring: [1] });
-    const majority = witness({ local: 2, ring: [2, 3] });
+    const alone = reporter({ local: 1, ring: [1] });
+    const majority = reporter({ local: 2, ring: [2, 3] });
     const trouble = {
       part: 'ring',
       reason: 'the cluster key on this node differs from the one on pve2',
@@ -214,16 +214,16 @@ describe('the picture of a cluster', () => {
     assert.equal(view(alone, majority).members[0]?.status.why, 'SSH works, but the other nodes cannot reach it.');
   });
   test('with nobody reachable the last picture stays, marked as such', () => {
-    const seen = view(witness({ local: 1 }, false));
+    const seen = view(reporter({ local: 1 }, false));
     assert.equal(seen.reportedBy, null);
     assert.equal(seen.writability, 'unknown');
     assert.equal(seen.summary, 'Last known: Quorate: 3 of 3 votes, 2 needed.');
     assert.ok(seen.members.every(({ runningVersion, ifItFailed }) => runningVersion === null && ifItFailed === null));
   });
   test('what would happen if a member failed', () => {
-    const three = view(witness({ local: 1 }));
+    const three = view(reporter({ local: 1 }));
     assert.deepEqual(three.members[2]?.ifItFailed, { votes: 2, quorate: true });
-    const two = view(witness({ local: 1, ring: [1, 2] }));
+    const two = view(reporter({ local: 1, ring: [1, 2] }));
     assert.deepEqual(two.members[1]?.ifItFailed, { votes: 1, quorate: false });
     assert.equal(two.members[2]?.ifItFailed, null);
   });
@@ -231,7 +231,7 @@ describe('the picture of a cluster', () => {
 
 describe('which hosts form which cluster', () => {
   const member = (scene: Scene, host: string, reachable = true, lab = false) => ({
-    ...witness(scene, reachable),
+    ...reporter(scene, reachable),
     hostId: host,
     lab,
   });
@@ -290,7 +290,7 @@ describe('which hosts form which cluster', () => {
 
 describe('when a ring breaks', () => {
   const at = (heardMs: number, scene: Scene) => ({
-    ...witness({ nodes: 4, ...scene }),
+    ...reporter({ nodes: 4, ...scene }),
     hostId: `h${scene.local}`,
     lab: false,
     heardMs,
@@ -320,33 +320,33 @@ describe('when a ring breaks', () => {
     assert.deepEqual(isQuorate(2000, [2000, 2900, 3000]), [true, true, false]);
   });
   test('its parts are told with their nodes, and whether each has quorum', () => {
-    const cut = witness({ local: 3, ring: [3], sequence: 0x24 });
-    const seen = view(witness({ local: 1, ring: [1, 2], sequence: 0x24 }), cut);
+    const cut = reporter({ local: 3, ring: [3], sequence: 0x24 });
+    const seen = view(reporter({ local: 1, ring: [1, 2], sequence: 0x24 }), cut);
     assert.deepEqual(seen.islands, [
       { nodeIds: [1, 2], quorate: true, votes: { total: 2, expected: 3, needed: 2 } },
       { nodeIds: [3], quorate: false, votes: { total: 1, expected: 3, needed: 2 } },
     ]);
-    assert.deepEqual(view(witness({ local: 1 }), witness({ local: 2 })).islands, []);
+    assert.deepEqual(view(reporter({ local: 1 }), reporter({ local: 2 })).islands, []);
   });
 });
 
 describe('a host that the cluster has taken out of its node list', () => {
   // Its own report is of three nodes still.
-  const removed = witness({ local: 3, ring: [3] });
+  const removed = reporter({ local: 3, ring: [3] });
   test('has left, when the quorate part says so', () => {
-    const seen = view(witness({ local: 1, nodes: 2, version: 4 }), removed);
+    const seen = view(reporter({ local: 1, nodes: 2, version: 4 }), removed);
     assert.ok(wasRemoved('h3', seen));
     assert.ok(!wasRemoved('h1', seen));
   });
   test('has not left as far as anybody knows, when it alone answers, or a part without quorum', () => {
     assert.ok(!wasRemoved('h3', view(removed)));
-    assert.ok(!wasRemoved('h3', view(witness({ local: 1, nodes: 2, ring: [1], version: 4 }), removed)));
+    assert.ok(!wasRemoved('h3', view(reporter({ local: 1, nodes: 2, ring: [1], version: 4 }), removed)));
   });
 });
 
 describe('a cluster with a node that is cut off', () => {
   const telling = (scene: Scene, more: Partial<NodeReport>): HostReport => ({
-    ...witness(scene),
+    ...reporter(scene),
     report: { ...report(scene), ...more },
   });
   const majority = (more: Partial<NodeReport> = {}): HostReport[] =>

@@ -82,15 +82,15 @@ export function report(scene: Scene): NodeReport {
   };
 }
 
-export const witness = (scene: Scene, reachable = true): AgentHostReport => ({
+export const reporter = (scene: Scene, reachable = true): AgentHostReport => ({
   hostId: `h${scene.local}`,
   reachable,
   reportedMs: 1000,
   heardMs: 1000,
   report: report(scene),
 });
-export const view = (...witnesses: HostReport[]): NonNullable<ReturnType<typeof clusterView>> => {
-  const found = clusterView('demo', 'demo', witnesses, [], null, 1000);
+export const view = (...reporters: HostReport[]): NonNullable<ReturnType<typeof clusterView>> => {
+  const found = clusterView('demo', 'demo', reporters, [], null, 1000);
   assert.ok(found !== null);
   return found;
 };

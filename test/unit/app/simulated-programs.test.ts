@@ -94,7 +94,7 @@ IN ACCEPT -i eth1 -p tcp -dport 25
 IN Ping(ACCEPT) -source 192.0.2.9\n`;
   const around = {
     nodes: ['192.0.2.1', '192.0.2.2'],
-    witnesses: [],
+    qdevices: [],
     clusterPorts: [{ first: 5403, last: 5412 }],
     isWitness: false,
   };

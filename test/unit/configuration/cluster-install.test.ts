@@ -212,7 +212,7 @@ nodelist {
 }
 `;
 
-test('the client of a witness is refused only where it is missing and apt-get is too', () => {
+test('the client of a QDevice is refused only where it is missing and apt-get is too', () => {
   const why = (tool: string) => whyNoQdevice({ osName: () => 'Rocky Linux 9', hasProgram: (name) => name === tool });
   assert.match(why('dnf') ?? '', /^corosync-qdevice cannot be installed automatically on Rocky Linux 9/);
   assert.deepEqual([why('apt-get'), why('corosync-qdevice')], [null, null]);

@@ -21,7 +21,7 @@ async function catchUp(local: string, treeWritable: boolean): Promise<string> {
     monotonic: () => 0,
     log: () => undefined,
     disk: { readConf: () => onDisk, writeConf: (text: string) => void (onDisk = text) },
-    witness: { keep: async () => undefined },
+    qdevice: { keep: async () => undefined },
     confirmed: { hasGivenUp: () => false, add: async () => undefined },
     startFault: async () => null,
     engine: { kind: () => 'corosync', reload: async () => undefined },
@@ -61,7 +61,7 @@ async function putBack(local: string, shared: string): Promise<string> {
     log: () => undefined,
     digest: String,
     disk: { readConf: () => local },
-    witness: { keep: async () => undefined },
+    qdevice: { keep: async () => undefined },
     confirmed: { isEdited: (text: string) => isEdited({ proven: [...proven] }, text) },
     tree: {
       changeIf: async (_: unknown, file: { path: string; contents: string }) => files.set(file.path, file.contents),

@@ -37,7 +37,7 @@ const removed = (text: string, id: number): string => {
   return fitVotes(made.value);
 };
 
-describe('the witness in corosync.conf', () => {
+describe('the QDevice in corosync.conf', () => {
   test('of two nodes has one vote for one half, and two_node goes', () => {
     const text = withDevice(setValue(conf(2), 'quorum', 'two_node', '1'), '10.0.0.9');
     assert.deepEqual(deviceOf(text), { host: '10.0.0.9', port: 5403, algorithm: 'ffsplit', votes: 1 });

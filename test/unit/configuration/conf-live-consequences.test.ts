@@ -30,7 +30,7 @@ function ringOf(running: string, { offline = [], isDeviceDown = false, expected,
   const expectedVotes = expected ?? members.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
   const totalVotes = online.reduce((sum, { votes }) => sum + votes, isDeviceDown ? 0 : (device?.votes ?? 0));
   const quorum = Math.floor(expectedVotes / 2) + 1;
-  const witness = device && { ...device, members: online.map(({ nodeId }) => ({ nodeId, votes: !isDeviceDown })) };
+  const qdevice = device && { ...device, members: online.map(({ nodeId }) => ({ nodeId, votes: !isDeviceDown })) };
   return {
     members,
     links,
@@ -41,7 +41,7 @@ function ringOf(running: string, { offline = [], isDeviceDown = false, expected,
       totalVotes,
       quorum,
       flags: [],
-      ...(witness && { witness }),
+      ...(qdevice && { witness: qdevice }),
     },
   };
 }

@@ -39,7 +39,7 @@ async function answerOf({ formsS = 0, refusal, silentS = 0 }: Slowness): Promise
     engine,
     monotonic: () => second * 1000,
     self: { nodeId: 1 },
-    witness: { take: async () => [] },
+    qdevice: { take: async () => [] },
   } as unknown as ConfPartPorts;
   const loading = new ConfLoading(ports, { note: () => undefined } as unknown as ConfTrial);
   for (; ; second += 1) {

@@ -53,7 +53,7 @@ async function rollBack({
       },
       writeConf: (text: string) => void (onDisk = text),
     },
-    witness: { follow: async () => undefined },
+    qdevice: { follow: async () => undefined },
     startFault: async (text: string) => (cannotStart.includes(text) ? { reason: 'broken', line: null } : null),
     stack: {
       list: async () => ['pacemaker', 'corosync-qdevice'].map((name) => ({ name, running: true })),

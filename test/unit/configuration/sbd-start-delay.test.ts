@@ -40,7 +40,7 @@ function check(rollout: ConfRollout, delayS: number, timeoutS = 300): Promise<Sa
     disk: { readConf: () => null },
     engine: { kind: () => 'corosync', status: () => ({ localNode: 1, links: [], members: [] }) },
     startFault: async () => null,
-    witness: { prepare: async () => null },
+    qdevice: { prepare: async () => null },
     stack: { list: async () => [], runsDlm: async () => false, readSbdStart: async () => ({ delayS, timeoutS }) },
   };
   const parts = { renaming: { whyNot: () => null }, trial: { stage: () => undefined } };

@@ -7,13 +7,13 @@ import type { NodeFacts, ReportedFacts } from '../../../agent/core/health/cluste
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 
 /** All votes are there. `votes` are those of the nodes, of a QDevice the last one. */
-function survives(votes: readonly number[], flags: QuorumStatus['flags'] = [], witness = 0): number {
+function survives(votes: readonly number[], flags: QuorumStatus['flags'] = [], qdevice = 0): number {
   const ring = votes.map((one, index) => ({ nodeId: index + 1, votes: one }));
-  return survivableFailures(ring, quorumOf(votes, flags, witness), 'corosync');
+  return survivableFailures(ring, quorumOf(votes, flags, qdevice), 'corosync');
 }
 
-function quorumOf(votes: readonly number[], flags: QuorumStatus['flags'] = [], witness = 0): QuorumStatus {
-  const totalVotes = votes.reduce((sum, one) => sum + one, witness);
+function quorumOf(votes: readonly number[], flags: QuorumStatus['flags'] = [], qdevice = 0): QuorumStatus {
+  const totalVotes = votes.reduce((sum, one) => sum + one, qdevice);
   const quorum = flags.includes('2Node') ? 1 : Math.floor(totalVotes / 2) + 1;
   return { quorate: true, expectedVotes: totalVotes, highestExpected: totalVotes, totalVotes, quorum, flags };
 }
@@ -26,7 +26,7 @@ describe('failures that a cluster survives', () => {
     );
     assert.equal(survives([3, 1, 1, 1]), 0);
   });
-  test('are one more with a witness, a tie breaker for the other half, or two_node', () => {
+  test('are one more with a QDevice, a tie breaker for the other half, or two_node', () => {
     assert.equal(survives([1, 1], [], 1), 1);
     assert.equal(survives([1, 1], ['2Node']), 1);
     assert.equal(survives([1, 1, 1, 1], ['AutoTieBreaker']), 1, 'the node that breaks ties may be among the two');
@@ -48,14 +48,14 @@ describe('failures that a cluster survives', () => {
 });
 
 describe('the health of a cluster', () => {
-  const NOTHING = { apart: [], detours: [], linksDown: [], underWay: [], witnessAway: false } as const;
+  const NOTHING = { apart: [], detours: [], linksDown: [], underWay: [], qdeviceAway: false } as const;
   const reporter = { name: 'pve2', isLive: true, engine: 'operational', readOnly: null } as const;
   const health = (
     count: number,
     off: number,
     linkDown = false,
     first: Partial<NodeFacts> = {},
-    witnessAway = false,
+    qdeviceAway = false,
   ): string => {
     const nodes = Array.from({ length: count }, (_, index): NodeFacts => ({
       nodeId: index + 1,
@@ -71,7 +71,7 @@ describe('the health of a cluster', () => {
       ...NOTHING,
       nodes,
       reporter,
-      witnessAway,
+      qdeviceAway,
       deciding: 'tree',
       hasFiles: true,
       linksDown: linkDown ? [{ nodes: [1, 2], link: 1 }] : [],
@@ -130,7 +130,7 @@ describe('the health of a cluster', () => {
       'notice 0: 1 node being changed. One failure makes the cluster read-only.',
     );
   });
-  test('names a witness that votes for no node', () => {
+  test('names a QDevice that votes for no node', () => {
     const said = (votes: boolean): string => health(2, 0, false, {}, !votes);
     assert.match(said(false), /^notice .*The QDevice is not voting\. One failure /);
     assert.match(said(true), /^good /);

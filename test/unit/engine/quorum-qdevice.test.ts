@@ -64,7 +64,7 @@ const formed = (nodes: number): Asked => {
   return cluster;
 };
 
-describe('the witness of two nodes', () => {
+describe('the QDevice of two nodes', () => {
   test('votes for the one that is left, also when that one starts again', () => {
     const cluster = formed(2);
     assert.deepEqual(cluster.together([2]), ['votes']);
@@ -132,7 +132,7 @@ describe('the witness of two nodes', () => {
   });
 });
 
-test('of four nodes the witness never votes for two halves that share no node, while one may count on its vote', () => {
+test('of four nodes the QDevice never votes for two halves that share no node, while one may count on its vote', () => {
   const cluster = formed(4);
   assert.deepEqual(cluster.together([1, 2]), ['votes', 'votes']);
   assert.deepEqual(cluster.together([2, 3]), ['votes', 'votes']);
@@ -142,7 +142,7 @@ test('of four nodes the witness never votes for two halves that share no node, w
   assert.deepEqual(cluster.together([3, 4]), ['votes', 'votes']);
 });
 
-describe('a node with a witness', () => {
+describe('a node with a QDevice', () => {
   const view = (state: QuorumState, members: readonly number[], sequence: number): QuorumState => {
     const ring = { representative: nodeId(1), sequence };
     const next = stepQuorum(state, {
@@ -158,14 +158,14 @@ describe('a node with a witness', () => {
   };
   const answered = (state: QuorumState, votes: boolean): QuorumState => {
     assert.ok(state.ring !== null);
-    const next = stepQuorum(state, { kind: 'witness', node: nodeId(1), ring: state.ring, votes });
+    const next = stepQuorum(state, { kind: 'qdevice', node: nodeId(1), ring: state.ring, votes });
     assert.ok(next.ok);
     return next.value;
   };
   const settings = quorumSettingsOf(evenVotes(2), { device: {} });
   const alone = view(startQuorum(settings), [1], 4);
 
-  test('alone has quorum with its vote, and keeps it when the witness is lost or the configuration is read again', () => {
+  test('alone has quorum with its vote, and keeps it when the QDevice is lost or the configuration is read again', () => {
     assert.deepEqual(qdeviceMatter(alone), { ring: alone.ring, members: [1], part: 'half' });
     assert.equal(quorumStatus(alone).quorate, false);
     const half = answered(alone, true);
@@ -176,7 +176,7 @@ describe('a node with a witness', () => {
     assert.ok(reloaded.ok && quorumStatus(reloaded.value).quorate);
   });
 
-  test('does not count the vote of a former witness for the next one', () => {
+  test('does not count the vote of a former QDevice for the next one', () => {
     const last = [quorumSettingsOf(evenVotes(1), {}), settings].reduce(
       (state, next) => {
         const reloaded = stepQuorum(state, { kind: 'settings', settings: next });

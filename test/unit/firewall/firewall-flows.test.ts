@@ -68,7 +68,7 @@ describe('the flows between nodes of Proxmox VE', () => {
     assert.deepEqual(purposes(rules('IN DROP -p udp'), udpu), [LINK_0, LINK_1]);
   });
 
-  test('include the witness and the network of migration', () => {
+  test('include the QDevice and the network of migration', () => {
     assert.deepEqual(purposes(NO_WAY_OUT, { conf: withDevice(CONF, '10.0.0.9') }), [LINK_1, 'the QDevice']);
     const datacenter = 'migration: insecure,network=10.0.9.0/24\n';
     assert.equal(

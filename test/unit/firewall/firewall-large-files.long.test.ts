@@ -8,7 +8,7 @@ import { addressElements } from '../../../agent/core/firewall/rules/ranges.ts';
 
 const AROUND = {
   nodes: ['192.0.2.1'],
-  witnesses: [],
+  qdevices: [],
   isWitness: false,
   clusterPorts: [{ first: 5403, last: 5412 }],
   sshPorts: [22],

@@ -17,7 +17,7 @@ function planOf(cluster: string, sshPorts = [22], host = ''): FirewallPlan {
     { cluster, host },
     {
       nodes: ['192.0.2.1'],
-      witnesses: [],
+      qdevices: [],
       isWitness: false,
       clusterPorts: [{ first: 5403, last: 5412 }],
       sshPorts,

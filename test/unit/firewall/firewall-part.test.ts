@@ -63,7 +63,7 @@ class TestNode {
         surroundings: async () =>
           ok({
             nodes: this.nodes,
-            witnesses: [],
+            qdevices: [],
             isWitness: false,
             clusterPorts: [],
             sshPorts: [22],

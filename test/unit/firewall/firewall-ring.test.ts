@@ -48,7 +48,7 @@ void test('SSH passes in and out between the addresses in the migration network,
   ]);
 });
 
-void test('a witness is reached on a port of its own', async () => {
+void test('a QDevice is reached on a port of its own', async () => {
   const lines = await accepted(setValue(withDevice(confOf(2), '10.9.9.9'), 'quorum.device.net', 'port', '6000'));
   assert.ok(
     lines.some((line) => /daddr.*10\.9\.9\.9/.test(line) && /tcp dport.*6000/.test(line)),

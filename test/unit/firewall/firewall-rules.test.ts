@@ -10,7 +10,7 @@ import type { Surroundings } from '../../../agent/core/firewall/rules/surroundin
 
 const AROUND: Surroundings = {
   nodes: ['10.0.0.1', '10.0.0.2', 'fd01::1'],
-  witnesses: ['10.9.9.9'],
+  qdevices: ['10.9.9.9'],
   isWitness: false,
   clusterPorts: [{ first: 5403, last: 5412 }],
   sshPorts: [22, 2222],

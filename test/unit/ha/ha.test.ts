@@ -116,11 +116,11 @@ void test('a bare cluster gets all steps, and one without fencing is refused', (
   );
 });
 
-void test('two nodes need a witness, and nodes that are away or unknown stop the plan', () => {
+void test('two nodes need a QDevice, and nodes that are away or unknown stop the plan', () => {
   const two = status('corosync', ['pve1', 'pve2']);
   assert.equal(plan({ status: two }, ['100'], DEVICES).states['votes'], 'fail');
-  const witness = { host: '10.0.0.9', votes: 1, members: [] };
-  const withQDeviceVote = { ...two, quorum: { ...two.quorum, witness } };
+  const qdevice = { host: '10.0.0.9', votes: 1, members: [] };
+  const withQDeviceVote = { ...two, quorum: { ...two.quorum, witness: qdevice } };
   assert.equal(plan({ status: withQDeviceVote }, ['100'], DEVICES).states['votes'], 'pass');
   const unreached = [{ node: 'pve2', why: 'pve2 cannot be reached by SSH' }];
   assert.equal(plan({ unreached }, ['100'], DEVICES).states['nodes'], 'fail');
@@ -327,7 +327,7 @@ const waiting = (seconds: string) =>
     ),
   );
 
-void test('the timeouts of the watchdogs follow from the witness, and from what the nodes have', () => {
+void test('the timeouts of the watchdogs follow from the QDevice, and from what the nodes have', () => {
   const times = (more: Partial<HaKnown>, request: HaRequest['fencing'] = WATCHDOG): string => {
     const { checks, isPossible, watchdogs } = plan({ nodes: withSbd(), ...more }, ['100'], request);
     if (!isPossible) return checks.find(({ state }) => state === 'fail')?.detail ?? '';

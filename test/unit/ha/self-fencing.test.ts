@@ -71,10 +71,10 @@ function said(
   return refusal ?? (warnings.length > 0 ? `warning: ${warnings.join()}` : 'safe');
 }
 
-void test('the times for a witness are those of crmsh, also while it rests', () => {
+void test('the times for a QDevice are those of crmsh, also while it rests', () => {
   assert.deepEqual(fencingTimes({ conf: WITH_QDEVICE }), {
     ringS: 7,
-    witnessS: 30,
+    qdeviceS: 30,
     leastS: 35,
     watchdogS: 35,
     waitS: 70,
@@ -89,7 +89,7 @@ void test('the times for a witness are those of crmsh, also while it rests', () 
   assert.equal(fencingTimes({ conf: THREE, waitS: 300 }).waitS, 300);
 });
 
-void test('a witness is refused until the shortest watchdog outlasts it', () => {
+void test('a QDevice is refused until the shortest watchdog outlasts it', () => {
   assert.match(said(TWO, WITH_QDEVICE, sbd()), /^All nodes would reset themselves.*\(30 s\).*pve2 \(5 s\)/);
   assert.match(said(TWO, WITH_QDEVICE, sbd({ timeoutS: 29 })), /^All nodes/);
   assert.match(said(TWO, WITH_QDEVICE, sbd({ runs: false })), /^All nodes/, 'it starts with the next Corosync');
@@ -104,7 +104,7 @@ void test('a witness is refused until the shortest watchdog outlasts it', () => 
   );
 });
 
-void test('a join and a removal may wake the witness', () => {
+void test('a join and a removal may wake the QDevice', () => {
   const resting = joined(WITH_QDEVICE, 3);
   for (const after of [joined(resting, 4), without(resting, 3)]) {
     assert.match(said(resting, after, sbd({ timeoutS: 14 })), /^All nodes would reset themselves/);

@@ -441,7 +441,7 @@ test('the advice to add a QDevice has a button only where the app can add one', 
       checked(() => ({ conf, 'tool-signs': signs }), members).findings.find(({ id }) => id === 'no-witness') ?? {};
     return `${remedy?.action?.kind} ${remedy?.text}`;
   };
-  assert.match(adviseWith('pcs\n'), /^add-witness .*"pcs quorum device add/);
+  assert.match(adviseWith('pcs\n'), /^add-qdevice .*"pcs quorum device add/);
   assert.match(adviseWith('crm\ncrm-hosts\n'), /^undefined .*"crm cluster init qdevice/);
   assert.match(adviseWith(''), /^undefined .*corosync-qdevice\(8\)/);
 });

@@ -11,7 +11,7 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ConnectionState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { AgentHostReport } from '../../../electron/host/fleet/host-report.ts';
-import { witness } from '../app/node-reports.ts';
+import { reporter } from '../app/node-reports.ts';
 
 const CONNECTED: ConnectionState = { kind: 'connected', sudo: false };
 
@@ -30,7 +30,7 @@ const advisesForce = (cluster: ClusterState): boolean => JSON.stringify(cluster)
 
 /** All votes are there, and /etc/pve is being synchronized. */
 function synchronizing(local: number): AgentHostReport {
-  const host = witness({ local });
+  const host = reporter({ local });
   const { engine, fileSystem } = host.report;
   assert.ok(engine && fileSystem);
   const report: NodeReport = {
@@ -42,7 +42,7 @@ function synchronizing(local: number): AgentHostReport {
 }
 
 test('a new cluster whose engine is starting gets no advice to force quorum', () => {
-  const starting = [witness({ local: 1, nodes: 1, ring: [], state: { kind: 'forming' } })];
+  const starting = [reporter({ local: 1, nodes: 1, ring: [], state: { kind: 'forming' } })];
   assert.deepEqual([isAlarm(assess(starting, 'h1')), advisesForce(assess(starting, 'h1'))], [false, false]);
   assert.equal(isAlarm(assess(starting, null)), true);
 });
@@ -54,7 +54,7 @@ test('a cluster that has all its votes is never told to force quorum', () => {
 });
 
 test('the only node may be silent while its agent is replaced, as long as SSH works', () => {
-  const silent = [witness({ local: 1, nodes: 1 }, false)];
+  const silent = [reporter({ local: 1, nodes: 1 }, false)];
   assert.equal(isAlarm(assess(silent, 'h1')), false);
   assert.equal(isAlarm(assess(silent, 'h1', { kind: 'unreachable', reason: '', sinceMs: 0 })), true);
   assert.equal(isAlarm(assess(silent, null)), true);
@@ -65,13 +65,13 @@ test('the changes of a command count too: a node reports its own, and a member t
     ...host,
     report: { ...host.report, ...more },
   });
-  const starting = witness({ local: 1, nodes: 1, ring: [], state: { kind: 'forming' } });
-  const waiting = witness({ local: 1, nodes: 2, ring: [1] });
+  const starting = reporter({ local: 1, nodes: 1, ring: [], state: { kind: 'forming' } });
+  const waiting = reporter({ local: 1, nodes: 2, ring: [1] });
   for (const host of [telling(starting, { isChanging: true }), telling(waiting, { joining: [2] })])
     assert.deepEqual([isAlarm(assess([host], null)), advisesForce(assess([host], null))], [false, false]);
   assert.equal(isAlarm(assess([waiting], null)), true);
   // The last report of a node that has died in its change explains nothing.
-  const died = telling(witness({ local: 2, nodes: 2 }, false), { isChanging: true });
+  const died = telling(reporter({ local: 2, nodes: 2 }, false), { isChanging: true });
   assert.equal(isAlarm(assess([waiting, died], null)), true);
 });
 
@@ -91,7 +91,7 @@ test('the mark of a task ends with its failure, with its process, and soon after
 
 test('a quorum that is lost with another node is an alarm during the change', () => {
   const cluster = assess(
-    [witness({ local: 2, ring: [2] }), witness({ local: 1 }, false), witness({ local: 3 }, false)],
+    [reporter({ local: 2, ring: [2] }), reporter({ local: 1 }, false), reporter({ local: 3 }, false)],
     'h1',
   );
   assert.deepEqual([isAlarm(cluster), cluster.health.checks[0]?.answer], [true, 'no']);

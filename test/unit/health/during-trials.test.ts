@@ -123,7 +123,7 @@ describe('a stopped service', () => {
       return errorsOf(assess(WITHOUT_PACEMAKER, {}, null, operations.changingCluster('payroll') ?? {}));
     };
     assert.deepEqual(errorsDuring('repair'), []);
-    for (const kind of ['join', 'add-witness', 'apply-firewall', 'change-storage'] as const)
+    for (const kind of ['join', 'add-qdevice', 'apply-firewall', 'change-storage'] as const)
       assert.deepEqual(errorsDuring(kind), ['pacemaker-stopped'], kind);
   });
 });

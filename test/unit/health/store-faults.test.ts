@@ -115,14 +115,14 @@ test('an older agent that has stopped writing does not count either', () => {
 
 test('the vote of a QDevice does not stand in for a node that is online and stores nothing', () => {
   const ring = [1, 2, 3, 4].map((id) => ({ nodeId: id, votes: 1 }));
-  const witness = { votes: 1, members: ring.map((node) => ({ ...node, votes: true })) };
+  const qdevice = { votes: 1, members: ring.map((node) => ({ ...node, votes: true })) };
   const quorum = {
     quorate: true,
     expectedVotes: 5,
     totalVotes: 5,
     quorum: 3,
     flags: [],
-    witness,
+    witness: qdevice,
     notStoring: [{ nodeId: 3 }],
   };
   assert.deepEqual(afterFailures([1], ring, quorum, 'tree'), { votes: 4, quorate: false, lacksStores: true });

@@ -183,7 +183,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       return logs;
     },
   ),
-  'the witness is lost': story('pve1: unknown, witness', /corosync-qnetd/, () =>
+  'the QDevice is lost': story('pve1: unknown, witness', /corosync-qnetd/, () =>
     running(2).say(1, 100, 'corosync-qdevice', "Server didn't send echo reply message on time"),
   ),
   'an upgrade restarts Corosync': story('pve3: restart', /during an automatic package upgrade/, () =>

@@ -18,8 +18,8 @@ const ROCKY: Partial<Platform> = {
   isSelinuxEnforcing: true,
   firewall: 'firewalld',
 };
-const said = (platform: Partial<Platform>, isWitness = false): string =>
-  platformNotes({ ...DEBIAN, ...platform }, { home: '/var/lib/ringmaster', isWitness }).join('\n');
+const said = (platform: Partial<Platform>, isQDevice = false): string =>
+  platformNotes({ ...DEBIAN, ...platform }, { home: '/var/lib/ringmaster', isQDevice }).join('\n');
 
 test('a tested Debian gets no note, and another one is called untried', () => {
   assert.equal(said({}), '');

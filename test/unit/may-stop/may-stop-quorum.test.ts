@@ -13,7 +13,7 @@ const NOTHING = {
   hasFiles: true,
   apart: [],
   linksDown: [],
-  witnessAway: false,
+  qdeviceAway: false,
   underWay: [],
   guests: [],
   rooms: [],
@@ -29,7 +29,7 @@ const PLAIN: Omit<QuorumSettings, 'votes'> = {
   lastManStandingWindow: 10_000,
   allowDownscale: false,
   expectedVotesTracking: false,
-  witness: false,
+  qdevice: false,
 };
 
 /** Every subset of these numbers, except the whole set. */
@@ -97,7 +97,7 @@ for (const [name, more, counts] of [
     }
   });
 
-test('the vote of the witness counts only where the survivor has it', () => {
+test('the vote of the QDevice counts only where the survivor has it', () => {
   const nodes = [1, 2].map((id): NodeFacts => ({
     nodeId: id,
     name: `pve${id}`,

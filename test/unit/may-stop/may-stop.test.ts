@@ -42,7 +42,7 @@ function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: C
     apart: [],
     linksDown: [],
     quorum: { quorate: totalVotes >= quorum, expectedVotes: nodes, totalVotes, quorum, flags },
-    witnessAway: false,
+    qdeviceAway: false,
     underWay: [],
     guests: [],
     pacemaker: null,
@@ -168,11 +168,11 @@ describe('may a node stop', () => {
 `,
     ],
     [
-      'yes, with a witness that is away and links that are down',
+      'yes, with a QDevice that is away and links that are down',
       {
         nodes: 4,
         more: {
-          witnessAway: true,
+          qdeviceAway: true,
           linksDown: [
             { nodes: [1, 2], link: 0 },
             { nodes: [2, 3], link: 1 },

@@ -37,7 +37,7 @@ async function said(nodes: readonly (CephNode | null)[], more: Case = {}): Promi
       status: { state: one.isInRing ? 'online' : 'offline' } as const,
     })),
     quorum: { quorate: true, expectedVotes: 3, totalVotes: 3, quorum: 2, flags: [] },
-    ...({ deciding: 'totem', hasFiles: true, apart: [], linksDown: [], witnessAway: false, underWay: [] } as const),
+    ...({ deciding: 'totem', hasFiles: true, apart: [], linksDown: [], qdeviceAway: false, underWay: [] } as const),
   };
   const guest = {
     vmid: 101,

@@ -307,7 +307,7 @@ describe('joining, on the new node', () => {
     assert.ok(node.calls.indexOf('restart engine') < node.calls.indexOf('start pmxcfs'));
   });
 
-  test('warns when the witness does not vote for the new pair, and stays a member', async () => {
+  test('warns when the QDevice does not vote for the new pair, and stays a member', async () => {
     const node = memoryNode('pve2');
     const watcher = stepWatcher();
     const ticket = await ticketFor('pve2');

@@ -327,12 +327,12 @@ void test('a restart of Corosync needs maintenance mode, also when Pacemaker doe
   assert.equal(await ask({ ha: { isSilent: true } }, { kind: 'restart' }), '', 'the repair of one engine');
 });
 
-void test('a witness refuses another engine and another name of the cluster', async () => {
+void test('a QDevice refuses another engine and another name of the cluster', async () => {
   const conf = withDevice(confOf(2), '10.0.0.9');
   const renamed = changesOfEdit({ before: conf, after: setValue(conf, 'totem', 'cluster_name', 'd'), restarts: true });
   assert.match(await ask({ conf }, ...renamed), /witness refuses: .*pvecm qdevice remove/);
   assert.match(await ask({ conf }, { kind: 'engine', to: 'totem' }), /witness refuses: .*only with Corosync/);
-  assert.match(await ask({ conf, ha: {} }, { kind: 'witness', host: null }), /ha refuses: Without the QDevice/);
+  assert.match(await ask({ conf, ha: {} }, { kind: 'qdevice', host: null }), /ha refuses: Without the QDevice/);
 });
 
 void test('a node that leaves alone learns what it loses, and what the cluster may still do to it', async () => {

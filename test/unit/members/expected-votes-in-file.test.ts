@@ -49,7 +49,7 @@ test('two parts can both have quorum only where each reaches what it expects', (
   assert.equal(faultOf(confOf([1, 1, 1], { two_node: 1 })), 'two_node');
 });
 
-test('expected_votes follows a join, a first vote, a removal and a witness that rests', () => {
+test('expected_votes follows a join, a first vote, a removal and a QDevice that rests', () => {
   const three = confOf([1, 1, 1], { expected_votes: 3 });
   assert.equal(keysOf(fitVotes(made(addNode(three, nodeOf(4))))).expectedVotes, 4);
   assert.equal(keysOf(fitVotes(made(removeNode(three, 3)))).expectedVotes, 2);

@@ -41,7 +41,7 @@ const status = (count: number, away: readonly number[] = []): EngineStatus => ({
   quorum: { quorate: true, expectedVotes: count, highestExpected: count, totalVotes: count, quorum: 2, flags: [] },
 });
 
-describe('a cluster gets a witness', () => {
+describe('a cluster gets a QDevice', () => {
   const refusal = (count: number, host: string, away: readonly number[] = [], text = conf(count)): string => {
     const made = withQDevice(status(count, away), text, { host, force: false });
     return made.ok ? '' : made.error;
@@ -78,22 +78,22 @@ test('on Corosync a QDevice is refused while a node does not have exactly one vo
   assert.ok(planOn('totem').ok);
 });
 
-test('one witness does not give quorum to two groups with different versions of corosync.conf; two witnesses do', () => {
+test('one QDevice does not give quorum to two groups with different versions of corosync.conf; two qdevices do', () => {
   const version = (host: string) => model(parse(withDevice(conf(2), host)));
   assert.equal(couldBothHaveQuorum(version('w'), version('w')), false);
   assert.equal(couldBothHaveQuorum(version('w'), version('v')), true);
 });
 
 describe('the app', () => {
-  const view = (count: number, witness?: object): ClusterView =>
+  const view = (count: number, qdevice?: object): ClusterView =>
     ({
       ...status(count),
-      capabilities: { changeWitness: true, shareFiles: true },
+      capabilities: { changeQDevice: true, shareFiles: true },
       reportedBy: 'a',
-      quorum: { ...status(count).quorum, witness },
+      quorum: { ...status(count).quorum, witness: qdevice },
     }) as never;
 
-  test('offers a witness to an even number of nodes that have none', () => {
+  test('offers a QDevice to an even number of nodes that have none', () => {
     assert.equal(whyQDevice(view(2)), 'If one of the two nodes fails, the other becomes read-only.');
     assert.equal(whyQDevice(view(3)), null);
     assert.equal(whyQDevice(view(2, { host: 'w', votes: 1, members: [] })), null);

@@ -107,7 +107,7 @@ test('a gesture and its opposite leave the text as it was', () => {
   assert.equal(play(THREE, [connect(1, null), set('node 1', 'link 1', '')]), THREE);
   assert.equal(play(THREE, [LINK, { kind: 'remove', part: 'link 1' }]), THREE);
   assert.equal(play(THREE, [NODE, { kind: 'remove', part: 'node 3' }]), THREE);
-  assert.equal(play(THREE, [{ kind: 'add-qdevice' }, { kind: 'remove', part: 'witness' }]), THREE);
+  assert.equal(play(THREE, [{ kind: 'add-qdevice' }, { kind: 'remove', part: 'qdevice' }]), THREE);
   assert.equal(play(THREE, [set('node 0', 'votes', '2'), set('node 0', 'votes', '1')]), THREE);
 });
 
@@ -179,7 +179,7 @@ test('on a running cluster, membership is left to the procedures, and addresses 
   assert.equal(summarize(THREE, { kind: 'remove', part: 'node 1' }), 'remove-node');
   assert.equal(summarize(THREE, set('node 1', 'name', 'web')), 'rename-node');
   assert.equal(
-    summarize(play(THREE, [{ kind: 'add-qdevice' }]), { kind: 'remove', part: 'witness' }),
+    summarize(play(THREE, [{ kind: 'add-qdevice' }]), { kind: 'remove', part: 'qdevice' }),
     'remove-qdevice',
   );
   assert.equal(summarize(THREE, connect(1, null), '172.16.0'), '172.16.0.52');
@@ -217,7 +217,7 @@ test('any sequence of gestures keeps comments, indentation and line endings, and
         connect(index, null),
         { kind: 'connect-all', link },
         { kind: 'prefer', link },
-        { kind: 'remove', part: [`node ${index}`, `link ${link}`, 'witness'][chance.below(3)] ?? '' },
+        { kind: 'remove', part: [`node ${index}`, `link ${link}`, 'qdevice'][chance.below(3)] ?? '' },
         set(`node ${index}`, 'name', `web${step}`),
         set(`link ${link}`, 'subnet', `172.${16 + step}.0.0/24`),
       ];

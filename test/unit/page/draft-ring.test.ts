@@ -42,12 +42,12 @@ const withQDevice = (text: string): string =>
   );
 
 function marks(text: string, origin = THREE): string[] {
-  const { nodes, links, quorum, witness } = draftRing(origin, text);
+  const { nodes, links, quorum, qdevice } = draftRing(origin, text);
   const parts = [
     ...nodes.map((node) => ({ ...node, key: node.label })),
     ...links,
     quorum,
-    ...(witness === null ? [] : [witness]),
+    ...(qdevice === null ? [] : [qdevice]),
   ];
   return parts.flatMap(({ key, mark }) => (mark === null ? [] : `${key} ${mark}`));
 }
@@ -91,12 +91,12 @@ describe('the marks of the ring', () => {
     assert.deepEqual(marks(withSetting(THREE, linkSetting(1, 'knet_link_priority'), '9')), ['link 1 changed']);
   });
 
-  test('the rule of quorum and the witness have marks of their own', () => {
+  test('the rule of quorum and the QDevice have marks of their own', () => {
     assert.deepEqual(marks(withQuorumFlag(THREE, 'wait_for_all', true)), ['quorum changed']);
     const four = conf(4);
     const withQDeviceVote = withQDevice(four);
-    assert.deepEqual(marks(withQDeviceVote, four), ['witness added']);
-    assert.deepEqual(marks(four, withQDeviceVote), ['witness removed']);
+    assert.deepEqual(marks(withQDeviceVote, four), ['qdevice added']);
+    assert.deepEqual(marks(four, withQDeviceVote), ['qdevice removed']);
   });
 
   test('a line belongs to its node, its link or the quorum', () => {
@@ -158,7 +158,7 @@ describe('the edits of the ring', () => {
   });
 });
 
-test('what if: nodes, links and the witness fail together', () => {
+test('what if: nodes, links and the QDevice fail together', () => {
   const after = (text: string, ...failed: string[]): string => {
     const { cutOff, quorate, totalVotes } = votesWithout(
       draftRing(text, text),
@@ -172,7 +172,7 @@ test('what if: nodes, links and the witness fail together', () => {
   assert.equal(after(conf(3, 1), 'link 0'), '1 false 2');
   assert.equal(after(withSetting(THREE, nodeSetting(1, 'quorum_votes'), '5'), 'node 1'), '2 false 0');
   assert.equal(after(withQDevice(conf(2)), 'node 0'), '2 true 0');
-  assert.equal(after(withQDevice(conf(2)), 'node 0', 'witness'), '1 false 0');
+  assert.equal(after(withQDevice(conf(2)), 'node 0', 'qdevice'), '1 false 0');
 });
 
 test('two nodes with the same ID expect two votes', () => {

@@ -33,7 +33,7 @@ describe('the file', () => {
     const around = {
       nodes: [],
       isWitness: false,
-      witnesses: [],
+      qdevices: [],
       clusterPorts: [],
       sshPorts: [],
       loggedIn: [],

@@ -12,13 +12,13 @@ interface Given {
   readonly quorum?: Partial<QuorumStatus>;
   readonly isOurs?: boolean;
   readonly manager?: 'pacemaker' | 'proxmox';
-  readonly isWitness?: boolean;
+  readonly isQDevice?: boolean;
 }
 
 function told(
   nodes: number,
   hosts: number,
-  { off = [], quorum, isOurs = true, isWitness, manager = 'pacemaker' }: Given = {},
+  { off = [], quorum, isOurs = true, isQDevice, manager = 'pacemaker' }: Given = {},
 ): string {
   const cluster = inventedSnapshot([{ name: 'prod', nodes, off }], 0).clusters[0] ?? assert.fail();
   const facts = { ...cluster.facts, deciding: isOurs ? 'tree' : 'corosync' } as const;
@@ -29,8 +29,8 @@ function told(
     quorum: { ...cluster.quorum, ...quorum },
     adopted: isOurs ? null : { tool: null },
   };
-  const { survives, votes, witness } = gainOf(joined, hosts, isWitness);
-  return `${votes}: ${survives}. ${witness ?? ''}`.trim();
+  const { survives, votes, qdevice } = gainOf(joined, hosts, isQDevice);
+  return `${votes}: ${survives}. ${qdevice ?? ''}`.trim();
 }
 
 const withQDevice = (nodes: number, votes: number): Partial<QuorumStatus> => ({
@@ -40,7 +40,7 @@ const withQDevice = (nodes: number, votes: number): Partial<QuorumStatus> => ({
   witness: { host: 'w', votes, members: votes === 0 ? [] : [{ nodeId: nodeId(1), client: 'answers', votes: true }] },
 });
 
-test('an even number of nodes gains nothing without a witness, and an odd one does', () => {
+test('an even number of nodes gains nothing without a QDevice, and an odd one does', () => {
   assert.equal(
     told(1, 1),
     '2 votes, 2 needed: still tolerates no failures. With a QDevice, the cluster would tolerate one failure.',
@@ -62,7 +62,7 @@ test('two_node ends with the third node', () => {
   assert.equal(told(2, 1, { quorum, isOurs: false }), '3 votes, 2 needed: still tolerates one failure.');
 });
 
-test('our witness rests and wakes with the number of votes, and ends when it joins', () => {
+test('our QDevice rests and wakes with the number of votes, and ends when it joins', () => {
   assert.equal(
     told(2, 1, { quorum: withQDevice(2, 1) }),
     '3 votes, 2 needed: still tolerates one failure. The QDevice will stop voting, because the nodes will have an odd number of votes.',
@@ -71,10 +71,10 @@ test('our witness rests and wakes with the number of votes, and ends when it joi
     told(3, 1, { quorum: withQDevice(3, 0) }),
     '5 votes, 3 needed: tolerates two failures instead of one. The QDevice will vote again after the join.',
   );
-  assert.match(told(3, 1, { quorum: withQDevice(3, 0), isWitness: true }), /^4 votes, 3 needed: still tolerates one/);
+  assert.match(told(3, 1, { quorum: withQDevice(3, 0), isQDevice: true }), /^4 votes, 3 needed: still tolerates one/);
 });
 
-test('the witness of an adopted cluster keeps its vote', () => {
+test('the QDevice of an adopted cluster keeps its vote', () => {
   assert.equal(
     told(2, 1, { quorum: withQDevice(2, 1), isOurs: false }),
     '4 votes, 3 needed: still tolerates one failure.',

@@ -39,7 +39,7 @@ interface Kinds {
   key: object;
   engine: { readonly to: EngineKind };
   /** `host` is null when the QDevice is removed. */
-  witness: { readonly host: string | null };
+  qdevice: { readonly host: string | null };
   /** The card of each node, by the node's name. */
   bridge: { readonly bridge: string; readonly cards: Readonly<Record<string, string>> };
   upgrade: object;
@@ -104,6 +104,6 @@ export function changesOfEdit(step: ConfStep): ShapeChange[] {
   const changes: ShapeChange[] = [{ kind: 'conf', ...step }, ...addressChanges(step)];
   if (added.length + removed.length + renamed.length > 0) changes.push({ kind: 'edit-nodes', added, removed, renamed });
   if (name !== oldName) changes.push({ kind: 'rename-cluster', to: name ?? '' });
-  if (host !== (deviceOf(step.before)?.host ?? null)) changes.push({ kind: 'witness', host });
+  if (host !== (deviceOf(step.before)?.host ?? null)) changes.push({ kind: 'qdevice', host });
   return changes;
 }

@@ -23,11 +23,11 @@ export function reviewQuorum(document: ConfDocument, facts: DesignFacts): Weakne
   // The design does not depend on which nodes are online.
   const tolerance = computeTolerance(document, { ...facts, ring: undefined }, facts.machines);
   const subject = { ...tolerance, document, facts, line: decidingLine(document) };
-  const { isCounted, quorum, ring, witness } = tolerance.voting;
+  const { isCounted, quorum, ring, qdevice } = tolerance.voting;
   if (ring.length === 1) return [describeSingleNode(subject)];
   if (!isCounted) return [describeMissingProvider(subject)];
   // These files have errors, and their votes say nothing about the intended design.
-  if (ring.length === 0 || !quorum.quorate || (model(document).quorum.device !== null && witness === 0)) return [];
+  if (ring.length === 0 || !quorum.quorate || (model(document).quorum.device !== null && qdevice === 0)) return [];
   const main =
     checkDeviceHost(subject) ??
     checkCriticalNodes(subject) ??
@@ -95,10 +95,10 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
   const { critical, document, facts, line, spare, voting } = subject;
   const [first] = critical;
   if (first === undefined) return null;
-  const { quorum, ring, witness } = voting;
+  const { quorum, ring, qdevice } = voting;
   const shared = { line, isSinglePointOfFailure: true, coveredBy: ['worse-nodes', 'expected-votes'] };
   const isEqual = ring.every(({ votes }) => votes === first.votes);
-  if (ring.length === 2 && witness === 0 && isEqual && spare.length === 0) {
+  if (ring.length === 2 && qdevice === 0 && isEqual && spare.length === 0) {
     const allowsTwoNode = facts.proxmox !== true && !facts.hasTree;
     return {
       ...shared,
@@ -109,7 +109,7 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
       remedy: `${ADD_VOTE.remedy}${allowsTwoNode ? ' With Pacemaker and working fencing, "two_node: 1" is an alternative.' : ''}`,
     };
   }
-  if (ring.length === 2 && witness === 0 && isEqual)
+  if (ring.length === 2 && qdevice === 0 && isEqual)
     return {
       ...shared,
       ...ADD_VOTE,
@@ -126,7 +126,7 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
       remedy: 'Remove expected_votes, so that the expected votes are calculated from the nodelist.',
     };
   const holder = critical.find(({ votes }) => votes >= quorum.quorum);
-  const needsVote = ring.length === 2 && witness === 0;
+  const needsVote = ring.length === 2 && qdevice === 0;
   const unusual = sectionsAt(document, 'nodelist.node')[(holder ?? first).index]?.entries.findLast(
     ({ name, value }) => name === 'quorum_votes' && wholeNumber(value) !== 1,
   );
@@ -160,7 +160,7 @@ function equalizeVotes({ document }: Subject): Fix | null {
 }
 
 function checkTwoNodeMode({ facts, line, voting }: Subject): Weakness | null {
-  if (!voting.quorum.flags.includes('2Node') || voting.ring.length !== 2 || voting.witness > 0) return null;
+  if (!voting.quorum.flags.includes('2Node') || voting.ring.length !== 2 || voting.qdevice > 0) return null;
   const isProxmox = facts.proxmox === true;
   return {
     rule: 'two-node-split',
@@ -177,10 +177,10 @@ function checkTwoNodeMode({ facts, line, voting }: Subject): Weakness | null {
   };
 }
 
-function checkEvenSplit({ line, spare, voting: { quorum, witness } }: Subject): Weakness | null {
+function checkEvenSplit({ line, spare, voting: { quorum, qdevice } }: Subject): Weakness | null {
   const voters = spare.filter(({ votes }) => votes > 0);
   const isEven = voters.length % 2 === 0 && voters.every(({ votes }) => votes === voters[0]?.votes);
-  if (witness > 0 || voters.length < 4 || !isEven || quorum.flags.includes('2Node')) return null;
+  if (qdevice > 0 || voters.length < 4 || !isEven || quorum.flags.includes('2Node')) return null;
   const half = voters.length / 2;
   const tieBreaker = spare.find(({ nodeId }) => nodeId === quorum.tieOrder?.[0]);
   return {
@@ -197,10 +197,10 @@ function checkEvenSplit({ line, spare, voting: { quorum, witness } }: Subject): 
   };
 }
 
-function checkOddDevice({ document, line, voting: { quorum, ring, witness } }: Subject): Weakness | null {
-  const nodeVotes = quorum.totalVotes - witness;
-  if (witness === 0 || nodeVotes % 2 === 0 || ring.length % 2 === 0) return null;
-  const isLastMan = model(document).quorum.device?.algorithm === 'lms' && witness >= nodeVotes - 1;
+function checkOddDevice({ document, line, voting: { quorum, ring, qdevice } }: Subject): Weakness | null {
+  const nodeVotes = quorum.totalVotes - qdevice;
+  if (qdevice === 0 || nodeVotes % 2 === 0 || ring.length % 2 === 0) return null;
+  const isLastMan = model(document).quorum.device?.algorithm === 'lms' && qdevice >= nodeVotes - 1;
   return {
     rule: 'qdevice-odd-nodes',
     line,

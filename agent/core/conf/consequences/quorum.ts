@@ -30,7 +30,7 @@ export function decidingLine(document: ConfDocument): number | null {
 }
 
 function describeTolerance({ atOnce, critical, inTurn, spare, unjoined, voting }: Tolerance): string | null {
-  const { deciding, isCounted, quorum, witness } = voting;
+  const { deciding, isCounted, quorum, qdevice } = voting;
   if (!isCounted) return 'Votes are not counted, so a network split causes a split brain.';
   if (unjoined.length > 0)
     return `The count excludes ${nameNodes(unjoined)}, which ${unjoined.length === 1 ? 'has' : 'have'} not joined the cluster.`;
@@ -38,7 +38,7 @@ function describeTolerance({ atOnce, critical, inTurn, spare, unjoined, voting }
   if (quorum.flags.includes('2Node') && deciding === 'corosync')
     return 'In a network split both sides keep quorum, so fencing is required.';
   if (inTurn > atOnce) return `The number of tolerated failures rises to ${inTurn} if the nodes fail one at a time.`;
-  return witness > 0 && atOnce > 0 ? 'This applies as long as the QDevice is reachable.' : null;
+  return qdevice > 0 && atOnce > 0 ? 'This applies as long as the QDevice is reachable.' : null;
 }
 
 /** Below 0 when there is no quorum now. */
@@ -109,13 +109,13 @@ export const VOTES: Topic<Needed> = {
   concerns: changesVotes,
   judge(document, facts) {
     const voting = votingOf(model(document), facts);
-    const { isCounted, quorum, witness } = voting;
+    const { isCounted, quorum, qdevice } = voting;
     const detail = !quorum.quorate
       ? 'The cluster can never reach quorum.'
       : quorum.flags.includes('AutoTieBreaker')
         ? 'Half of the votes are enough for quorum if they include the vote of the tie-breaker node.'
-        : witness > 0
-          ? `The QDevice has ${counted(witness, 'vote')}.`
+        : qdevice > 0
+          ? `The QDevice has ${counted(qdevice, 'vote')}.`
           : null;
     const words = isCounted ? `${quorum.quorum} of ${quorum.totalVotes}` : 'none: votes are not counted';
     return { words, detail, line: decidingLine(document), voting };

@@ -91,7 +91,7 @@ export function computeTolerance(
   const unjoined = all.filter(({ nodeId }) => unjoinedIds.has(nodeId));
   const nodes = all.filter(({ nodeId }) => !unjoinedIds.has(nodeId));
   const quorum = { ...voting.quorum, totalVotes: voting.quorum.totalVotes - sumVotes(unjoined) };
-  const deviceHost = voting.witness > 0 ? (all[findDeviceHost(conf, machines)] ?? null) : null;
+  const deviceHost = voting.qdevice > 0 ? (all[findDeviceHost(conf, machines)] ?? null) : null;
   const critical = nodes.filter((node) =>
     node === deviceHost
       ? sumVotes(nodes) - node.votes < quorum.quorum
@@ -133,7 +133,7 @@ function applyNodeFaults(design: Design, facts: ConfFacts): Tolerance['degraded'
   const before = model(parse(running));
   const old = votingOf(before, facts);
   // Nothing is known about a QDevice that the draft adds, repairs or replaces.
-  const isSameDevice = voting.witness > 0 && old.witness > 0 && before.quorum.device?.host === conf.quorum.device?.host;
+  const isSameDevice = voting.qdevice > 0 && old.qdevice > 0 && before.quorum.device?.host === conf.quorum.device?.host;
   const device = isSameDevice ? ring.quorum.witness : undefined;
   const isDeviceDown = device !== undefined && qdeviceVotesOf(members, members, ring.quorum, voting.deciding) === 0;
   if (offline.length === 0 && !isDeviceDown) return null;
@@ -144,7 +144,7 @@ function applyNodeFaults(design: Design, facts: ConfFacts): Tolerance['degraded'
     ...(isDeviceDown ? ['the QDevice is not voting'] : []),
   ].join(', and ');
   // The cluster's own count also covers "pvecm expected" and last_man_standing.
-  if (JSON.stringify(old) === JSON.stringify(voting) && (isSameDevice || voting.witness === 0)) {
+  if (JSON.stringify(old) === JSON.stringify(voting) && (isSameDevice || voting.qdevice === 0)) {
     const { expectedVotes, quorate, quorum, totalVotes } = ring.quorum;
     const counted = {
       ...design.quorum,
@@ -158,7 +158,7 @@ function applyNodeFaults(design: Design, facts: ConfFacts): Tolerance['degraded'
   }
   // The effect of a changed file on lowered expected votes is not modelled.
   if (ring.quorum.expectedVotes < old.quorum.expectedVotes) return null;
-  const planned = { ...design.quorum, totalVotes: design.quorum.totalVotes - (isDeviceDown ? voting.witness : 0) };
+  const planned = { ...design.quorum, totalVotes: design.quorum.totalVotes - (isDeviceDown ? voting.qdevice : 0) };
   const { quorate, votes } = afterFailures(
     offline.map(({ nodeId }) => nodeId),
     nodes,

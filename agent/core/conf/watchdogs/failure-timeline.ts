@@ -177,7 +177,7 @@ function forecast(text: string, facts: ConfFacts, losesQuorum: boolean): Forecas
   const membership = delay(detection, consensus / 1000);
   if (losesQuorum) return { detection, membership, basis: ['The other nodes lose quorum, so no services restart.'] };
   const hasDevice = facts.dialect !== 'bundled' && model(document).quorum.device !== null;
-  const syncS = hasDevice ? (fencingTimes({ conf: text }).witnessS ?? 0) : 0;
+  const syncS = hasDevice ? (fencingTimes({ conf: text }).qdeviceS ?? 0) : 0;
   const recovery = recover(membership, delay(membership, 0, syncS), facts);
   const ofDevice = syncS > 0 && recovery.restart ? [`The vote of the QDevice can take up to ${syncS} s.`] : [];
   return { detection, membership, ...recovery, basis: [...recovery.basis, ...ofDevice] };

@@ -113,10 +113,10 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, watchdogs: Watchdog
   const old = fencingTimes({ conf: step.before });
   const next = fencingTimes({ conf: step.after });
   const watchdog = `the watchdog timeout on ${weakest.node} (${timeoutS} s)`;
-  const qdeviceGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
-  if ((qdeviceGrows || step.restarts) && distrustsQDevice(timeoutS, next.witnessS))
+  const qdeviceGrows = (next.qdeviceS ?? 0) > (old.qdeviceS ?? 0);
+  if ((qdeviceGrows || step.restarts) && distrustsQDevice(timeoutS, next.qdeviceS))
     return refused(
-      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}.`,
+      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.qdeviceS} s) is longer than ${watchdog}.`,
       describeLongerWatchdog(step, watchdogs),
     );
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);

@@ -200,7 +200,7 @@ export function planTimerSteps(subject: TimerSubject, wishes: TimerWishes = {}):
   const { confs, fencing, nodes } = subject;
   const times = confs.map((conf) => fencingTimes({ conf }));
   const ringS = longest([subject.ringS ?? 0, ...times.map((own) => own.ringS)]);
-  const syncS = longest(times.map(({ witnessS }) => witnessS));
+  const syncS = longest(times.map(({ qdeviceS }) => qdeviceS));
   const before = nodes.map(({ sbd }) => sbd);
   const isDistrusting = before.some(({ hasDisk, watchdogS }) => !hasDisk && distrustsQDevice(watchdogS, syncS));
   const diskless = planDiskless(

@@ -21,7 +21,7 @@ export interface FencingTimes {
   /** token + consensus: the ring stands still for this long after a node has failed. */
   readonly ringS: number;
   /** sync_timeout of the QDevice; null while none votes. */
-  readonly witnessS: number | null;
+  readonly qdeviceS: number | null;
   /** The shortest watchdog timeout that is set up for this file. */
   readonly leastS: number;
   /** SBD_WATCHDOG_TIMEOUT */
@@ -51,15 +51,15 @@ export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS 
   const syncS = Math.floor(
     (wholeNumber(entryAt(document, 'quorum.device', 'sync_timeout')?.value ?? null) ?? SYNC_TIMEOUT_MS) / 1000,
   );
-  const witnessS = model(document).quorum.device === null ? null : syncS;
+  const qdeviceS = model(document).quorum.device === null ? null : syncS;
   // A QDevice that rests votes again after the next join or removal.
   const restingS = restingHost(conf) === null ? 0 : Number(RESTING_SYNC.exec(conf)?.[1] ?? SYNC_TIMEOUT_MS) / 1000;
-  const leastS = Math.ceil(Math.max(ringS, witnessS ?? restingS)) + MARGIN_S;
+  const leastS = Math.ceil(Math.max(ringS, qdeviceS ?? restingS)) + MARGIN_S;
   const watchdogS = askedS ?? Math.max(leastS, ...presentS);
   // Pacemaker ends on a node whose watchdog timeout is longer than this (pcmk__valid_sbd_timeout in lib/common/watchdog.c).
   // Nodes keep their present timeout until they restart.
   const waitS = Math.max(presentWaitS, leastWaitS(Math.max(watchdogS, ...presentS)));
-  return { ringS, witnessS, leastS, watchdogS, waitS, giveUpS: fencingTimeoutS(waitS, ringS) };
+  return { ringS, qdeviceS, leastS, watchdogS, waitS, giveUpS: fencingTimeoutS(waitS, ringS) };
 }
 
 const RESTING_SYNC = /^[ \t]*#[ \t]*sync_timeout:[ \t]*(\d+)/m;

@@ -121,7 +121,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     ...dhcp('out', [68, 546], [67, 547]),
     given('out', CLUSTER, {
       traffic: traffic(TCP, { toPorts: around.clusterPorts }),
-      target: addresses(around.witnesses),
+      target: addresses(around.qdevices),
     }),
     ...(around.removed === undefined
       ? []

@@ -19,7 +19,7 @@ export interface Surroundings {
   /** Addresses of nodes that were removed. Missing without any. */
   readonly removed?: readonly string[];
   /** Addresses of machines that vote for this cluster and are no members. */
-  readonly witnesses: readonly string[];
+  readonly qdevices: readonly string[];
   /** This machine is the QDevice of another cluster. */
   readonly isWitness: boolean;
   /** Ports of the ring, of Corosync, of network tests and of QDevices, with TCP and UDP. */
@@ -36,7 +36,7 @@ export interface Surroundings {
 /** For a reader that knows only some of the facts. */
 export const usualSurroundings = (known: Partial<Surroundings>): Surroundings => ({
   nodes: [],
-  witnesses: [],
+  qdevices: [],
   isWitness: false,
   clusterPorts: [{ first: 5403, last: 5412 }],
   sshPorts: [22],

@@ -99,7 +99,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
   const { expectedVotes, totalVotes } = cluster.quorum;
   const lacking =
-    !cluster.isPartial || totalVotes >= expectedVotes || absent.length > 0 || cluster.witnessAway
+    !cluster.isPartial || totalVotes >= expectedVotes || absent.length > 0 || cluster.qdeviceAway
       ? null
       : `${expectedVotes - totalVotes} of ${expectedVotes} votes missing`;
   if ((failed > 0 || isUnplanned || lacking !== null) && survives === 0)
@@ -182,7 +182,7 @@ function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lo
 
 /** Describes the most important fault of a cluster in which no node has failed. Returns null if there is none. */
 function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesMessages: boolean): string | null {
-  const { detours, linksDown, nodes, witnessAway } = cluster;
+  const { detours, linksDown, nodes, qdeviceAway } = cluster;
   const changing = nodes.filter((node) => node.isChanging && (absent.includes(node) || node.fault === 'files')).length;
   const faulty = (part: NodeFacts['fault']): number => nodes.filter(({ fault }) => fault === part).length;
   const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
@@ -197,7 +197,7 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
     return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;
   if (losesMessages) return 'Cluster messages are being lost';
   if (linksDown.length > 0) return 'A link is down';
-  if (witnessAway) return 'The QDevice is not voting';
+  if (qdeviceAway) return 'The QDevice is not voting';
   if (faulty('machine') === 0) return null;
   return `There is a host name, address or disk problem on ${counted(faulty('machine'), 'node')}`;
 }
@@ -236,7 +236,7 @@ function whyHalted(cluster: ReportedFacts): string | null {
 }
 
 /** Names the fewest absent nodes that restore quorum. A QDevice withholds its vote from a minority, so it may vote when they return. */
-function describeMissingVotes({ nodes, quorum, witnessAway }: ReportedFacts): string {
+function describeMissingVotes({ nodes, quorum, qdeviceAway }: ReportedFacts): string {
   const absent = nodes.flatMap(({ state, votes }) => (state === 'absent' ? votes : [])).sort((a, b) => b - a);
   const describe = (given: number): string | null => {
     let sum = quorum.totalVotes + given;
@@ -245,7 +245,7 @@ function describeMissingVotes({ nodes, quorum, witnessAway }: ReportedFacts): st
     return count === 1 ? 'one more node returns' : `${count === 0 ? 'enough' : `${count} more`} nodes return`;
   };
   const alone = describe(0) ?? '';
-  const helped = describe(witnessAway ? (quorum.witness?.votes ?? 0) : 0);
+  const helped = describe(qdeviceAway ? (quorum.witness?.votes ?? 0) : 0);
   if (helped === alone) return alone;
   return helped === null ? `the QDevice votes, or ${alone}` : `${helped} and the QDevice votes`;
 }

@@ -46,9 +46,9 @@ function findDisconnections(facts: Facts): { found: Finding; ends: string[] }[] 
 /** Status output lists only the members, so without corosync.conf the votes are the only sign of an absent node. */
 function findMissingVotes(facts: Facts): Finding[] {
   const { cluster } = facts;
-  const { lacksVotes, nodes, quorum, witnessAway } = cluster;
+  const { lacksVotes, nodes, quorum, qdeviceAway } = cluster;
   const absent = nodes.reduce((sum, { state, votes }) => sum + (state === 'absent' ? votes : 0), 0);
-  const missing = quorum.expectedVotes - quorum.totalVotes - absent - (witnessAway ? (quorum.witness?.votes ?? 0) : 0);
+  const missing = quorum.expectedVotes - quorum.totalVotes - absent - (qdeviceAway ? (quorum.witness?.votes ?? 0) : 0);
   const told = listLiveNodes(facts).flatMap(({ observation }) => valueOf(observation.partial)?.offline ?? []);
   const offline = [...new Set(told)];
   if (offline.length > 0 && (lacksVotes || missing + absent > 0)) {

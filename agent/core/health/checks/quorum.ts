@@ -61,14 +61,14 @@ const CLIENT_STATES = {
 
 function checkQDevice(facts: Facts): Finding[] {
   const { nodes, partitions } = facts;
-  const witness = partitions[0]?.reporters[0]?.status.quorum.witness;
-  const lacking = witness?.members.filter(({ votes }) => !votes) ?? [];
-  if (!witness?.votes || (lacking.length === 0 && witness.members.length > 0)) return [];
+  const qdevice = partitions[0]?.reporters[0]?.status.quorum.witness;
+  const lacking = qdevice?.members.filter(({ votes }) => !votes) ?? [];
+  if (!qdevice?.votes || (lacking.length === 0 && qdevice.members.length > 0)) return [];
   const evidence = lacking.map(({ client, nodeId }) => ({
     node: nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`,
     text: CLIENT_STATES[client],
   }));
-  const names = lacking.length === witness.members.length ? [] : evidence.map(({ node }) => node);
+  const names = lacking.length === qdevice.members.length ? [] : evidence.map(({ node }) => node);
   const isOurs = isAgentCluster(facts);
   // corosync-qdevice-tool needs a running client.
   const remedy =
@@ -81,7 +81,7 @@ function checkQDevice(facts: Facts): Finding[] {
           text: 'The QDevice server may be stopped or unreachable, or may reject the nodes.',
           command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
         };
-  const message = `The QDevice ${witness.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
+  const message = `The QDevice ${qdevice.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
   return [reportFault(QDEVICE_NO_VOTE, { message, nodes: names, subjects: ['QDevice'], evidence, remedy })];
 }
 

@@ -204,7 +204,7 @@ function clusterFacts(scene: Scene<Reporter>, members: readonly AssessedNode[]):
     apart: pairsApart(detours, members, linksDown),
     links: [...new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link)))],
     linksDown,
-    witnessAway: isQDeviceAway(quorum),
+    qdeviceAway: isQDeviceAway(quorum),
     // A cluster has one change at a time. The nodes may be at different stages of it.
     underWay: observations.flatMap((observation) => describeChange(observation) ?? []).slice(0, 1),
   };
@@ -228,8 +228,8 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
   return [...Map.groupBy(told, ({ from, to }) => pairOf(from, to).join()).values()].flatMap((same) => same.slice(0, 1));
 }
 
-const isQDeviceAway = ({ witness }: Votes): boolean =>
-  witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
+const isQDeviceAway = ({ witness: qdevice }: Votes): boolean =>
+  qdevice !== undefined && qdevice.votes > 0 && !qdevice.members.some(({ votes }) => votes);
 
 function nodeFacts(
   member: AssessedNode,

@@ -97,7 +97,7 @@ export interface ClusterFacts {
   /** Quorum is forced or split, so the other nodes must not simply return. */
   readonly contest?: Contest;
   /** The QDevice of the cluster does not vote. */
-  readonly witnessAway: boolean;
+  readonly qdeviceAway: boolean;
   /** A sentence for each change of the cluster that is under way. */
   readonly underWay: readonly string[];
 }

@@ -21,10 +21,10 @@ export interface Reporter extends ObservedHost {
 
 /** Corosync tells of votes and of quorum in two messages, so for a moment a node may claim quorum with too few votes. */
 function withBackedQuorum(status: EngineStatus): EngineStatus {
-  const { expectedVotes, flags, quorate, quorum, totalVotes, witness } = status.quorum;
+  const { expectedVotes, flags, quorate, quorum, totalVotes, witness: qdevice } = status.quorum;
   // With a tie breaker half of the votes are enough, and with master_wins the QDevice decides alone (votequorum(5)).
   const isTie = flags.includes('AutoTieBreaker') && totalVotes * 2 === expectedVotes;
-  if (!quorate || totalVotes >= quorum || isTie || witness !== undefined) return status;
+  if (!quorate || totalVotes >= quorum || isTie || qdevice !== undefined) return status;
   return { ...status, quorum: { ...status.quorum, quorate: false } };
 }
 

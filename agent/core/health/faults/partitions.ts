@@ -139,14 +139,14 @@ export const PARTITION_FAULTS: readonly Fault[] = [
       'All nodes are online, but the cluster expects more votes than they have. Corosync keeps the highest number that it has seen.',
     fixSummary: '*Repair* lowers the expected votes to those of the nodes.',
     find(hosts, { cluster }) {
-      const { expectedVotes, quorate, totalVotes, witness } = cluster.quorum;
+      const { expectedVotes, quorate, totalVotes, witness: qdevice } = cluster.quorum;
       const [host] = hosts.filter(({ observation }) => observation.diskConf.state === 'known');
       const isWhole = quorate && !cluster.isPartial && cluster.nodes.every(({ state }) => state !== 'absent');
-      if (host === undefined || !isWhole || cluster.witnessAway || totalVotes >= expectedVotes) return [];
+      if (host === undefined || !isWhole || cluster.qdeviceAway || totalVotes >= expectedVotes) return [];
       const { nodelist, quorum } = confOf(host);
       // The file itself may ask for these votes.
-      const lacksWitness = quorum.device !== null && !witness?.votes;
-      if (lacksWitness || quorum.expectedVotes !== null || nodelist.length !== cluster.nodes.length) return [];
+      const lacksQDevice = quorum.device !== null && !qdevice?.votes;
+      if (lacksQDevice || quorum.expectedVotes !== null || nodelist.length !== cluster.nodes.length) return [];
       const command = hasAgent(host.observation)
         ? `pvecm expected ${totalVotes}`
         : `corosync-quorumtool -e ${totalVotes}`;

@@ -79,8 +79,8 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     find(_hosts, facts) {
       const live = listProxmoxNodes(facts);
       return facts.nodes.flatMap(({ name, nodeId }) => {
-        const witness = live.find(({ observation }) => listGivenUp(observation).includes(nodeId));
-        if (witness === undefined) return [];
+        const observer = live.find(({ observation }) => listGivenUp(observation).includes(nodeId));
+        if (observer === undefined) return [];
         const text = `corosync-cpgtool lists ${name} in the group pve_kvstore_v1, but not in pve_dcdb_v1.`;
         const own = live.find((node) => node.nodeId === nodeId);
         const quote = own && findQuote(own, 'pve-cluster', 'pmxcfs', /disk is full/);
@@ -90,7 +90,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
         return {
           message: `pmxcfs has stopped replicating on ${name}, so /etc/pve is outdated and cannot be written there.`,
           nodes: [name],
-          evidence: [{ node: witness.name, text }, ...(own ? quoteLog(own, 'pve-cluster') : [])],
+          evidence: [{ node: observer.name, text }, ...(own ? quoteLog(own, 'pve-cluster') : [])],
           ...(quote && { quote }),
           remedy: restartPveCluster(
             facts,

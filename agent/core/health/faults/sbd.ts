@@ -324,13 +324,13 @@ const SETUP_FAULTS = onDemand(SBD, {
     find(_hosts, facts) {
       const node = findDiskless(facts);
       if (node === undefined) return [];
-      const { witnessS } = fencingTimes({ conf: confTextOf(node) });
+      const { qdeviceS } = fencingTimes({ conf: confTextOf(node) });
       return withEvidence(
         listSbdNodes(facts),
         ({ sbd }) =>
-          !sbd.hasDisk && distrustsQDevice(sbd.watchdogS, witnessS) && `The watchdog timeout is ${sbd.watchdogS} s.`,
+          !sbd.hasDisk && distrustsQDevice(sbd.watchdogS, qdeviceS) && `The watchdog timeout is ${sbd.watchdogS} s.`,
         (names) => ({
-          message: `The watchdog timeout on ${names} is shorter than sync_timeout of the QDevice (${witnessS} s), so sbd assumes that quorum is lost.`,
+          message: `The watchdog timeout on ${names} is shorter than sync_timeout of the QDevice (${qdeviceS} s), so sbd assumes that quorum is lost.`,
           remedy: fixTimers(facts, 'watchdog', 'Raise the watchdog timeout, after the timers that depend on it.'),
         }),
       );

@@ -10,7 +10,7 @@ import { confOf, onDemand } from './on-demand.ts';
 /** Offers the app's procedure only where pvecm or pcs is available, because that procedure runs one of them. */
 function adviseOnQDevice(host: Observation): Remedy {
   const add = (how: string): string => `Add a QDevice on a third host: ${how}.`;
-  const action = { kind: 'add-witness' } as const;
+  const action = { kind: 'add-qdevice' } as const;
   const signs = valueOf(host.software)?.toolSigns ?? [];
   if (hasAgent(host) || isProxmox(host)) return { text: add('"pvecm qdevice setup ADDRESS"'), action };
   if (signs.includes('crm') && signs.some((sign) => sign.startsWith('crm-')))

@@ -69,7 +69,7 @@ export interface DetourStatus {
 export interface QuorumStatus extends CountedVotes {
   /** Corosync, with auto_tie_breaker: the node whose half goes on when all nodes were together before. */
   readonly tieNode?: NodeId;
-  /** Missing when corosync.conf names no QDevice. */
+  /** The QDevice, if corosync.conf names one. `pvecm status --json` and stored captures use this name. */
   readonly witness?: QDeviceStatus;
 }
 

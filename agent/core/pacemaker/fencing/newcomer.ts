@@ -42,8 +42,8 @@ export function whyNoNewcomer(
   const has = `SBD_WATCHDOG_TIMEOUT on ${name} is ${sbd.timeoutS} s`;
   if (startsPacemaker && waitS > 0 && sbd.timeoutS >= waitS)
     return `${has}, but Pacemaker waits only ${waitS} s for fencing. Set the same value as on the other nodes.`;
-  const { leastS, witnessS } = fencingTimes({ conf });
-  if (sbd.hasDisk || !distrustsQDevice(sbd.timeoutS, witnessS)) return null;
+  const { leastS, qdeviceS } = fencingTimes({ conf });
+  if (sbd.hasDisk || !distrustsQDevice(sbd.timeoutS, qdeviceS)) return null;
   // Pacemaker would count the node as fenced too early, or exit there, with a timeout that the members do not wait for.
   const fits = !startsPacemaker || waitS === 0 || waitS >= leastWaitS(leastS);
   const remedy = fits

@@ -138,7 +138,7 @@ function readVotes(
     contacts.length === 0 && isExpected
       ? tool.members.map(({ nodeId: id }) => ({ nodeId: nodeId(id), client: 'none', votes: false }) as const)
       : contacts;
-  const witness = device !== null &&
+  const qdevice = device !== null &&
     members.length > 0 && {
       witness: {
         host: device.host,
@@ -147,5 +147,5 @@ function readVotes(
         ...(device.algorithm === 'lms' && { algorithm: 'lms' as const }),
       },
     };
-  return { quorate: tool.quorate, expectedVotes, highestExpected, totalVotes, quorum, flags: tool.flags, ...witness };
+  return { quorate: tool.quorate, expectedVotes, highestExpected, totalVotes, quorum, flags: tool.flags, ...qdevice };
 }

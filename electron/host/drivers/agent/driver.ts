@@ -31,7 +31,7 @@ import { dissolve, planRemoval, removeNodes } from './removal.ts';
 import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
 import { upgradeAgents } from './upgrade-agents.ts';
-import { addWitness, planWitness, removeWitness } from './qdevice.ts';
+import { addQDevice, planQDevice, removeQDevice } from './qdevice.ts';
 
 function listShells(fleet: Fleet, clusterId: string): Member[] {
   const members = fleet
@@ -98,7 +98,7 @@ export const agentDriver: ClusterDriver = {
   creation: { planCreation: async () => null, createCluster },
   join: { preflightJoin, join },
   removal: { planRemoval, removeNodes },
-  qdevice: { planWitness, addWitness, planQDeviceRemoval: async () => null, removeWitness },
+  qdevice: { planQDevice, addQDevice, planQDeviceRemoval: async () => null, removeQDevice },
   dissolution: {
     dissolve,
     dependents: async ({ fleet }, clusterId, change) => {

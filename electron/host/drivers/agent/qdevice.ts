@@ -11,26 +11,26 @@ import type { DriverContext } from '../driver.ts';
 import { agentOf } from './install-agent.ts';
 import { cancellable, memberOf } from './members.ts';
 
-export async function planWitness({ fleet }: DriverContext, clusterId: string, hostId: string): Promise<QDevicePlan> {
+export async function planQDevice({ fleet }: DriverContext, clusterId: string, hostId: string): Promise<QDevicePlan> {
   const member = memberOf(fleet, clusterId);
-  return member.planWitness({ host: await addressFor(await member.watch(), fleet.host(hostId)), force: false });
+  return member.planQDevice({ host: await addressFor(await member.watch(), fleet.host(hostId)), force: false });
 }
 
-export function addWitness(context: DriverContext, clusterId: string, hostId: string): string {
+export function addQDevice(context: DriverContext, clusterId: string, hostId: string): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
   const host = fleet.host(hostId);
   const member = memberOf(fleet, clusterId);
   return operations.start(
     {
-      kind: 'add-witness',
+      kind: 'add-qdevice',
       title: `Set up ${host.entry.name} as the QDevice of ${cluster.name}`,
       result: `${host.entry.name} is the QDevice of ${cluster.name}.`,
       cancellable: true,
       locks: [clusterId, hostId],
       clusterId,
       hostIds: [hostId],
-      again: () => addWitness(context, clusterId, hostId),
+      again: () => addQDevice(context, clusterId, hostId),
     },
     (running) =>
       cancellable(running, [member], async () => {
@@ -38,29 +38,29 @@ export function addWitness(context: DriverContext, clusterId: string, hostId: st
         const { greet, accept } = qdeviceRecipe(cluster.engine, request.host, cluster.name);
         if (cluster.engine === BUNDLED) await agentOf(running, host);
         const greeting = await runOn(running, host, { id: 'host', ...greet });
-        const letter = await member.greetWitness({ ...request, greeting });
+        const letter = await member.greetQDevice({ ...request, greeting });
         const answer = await runOn(running, host, { id: 'certificate', ...accept }, letter);
-        await member.addWitness(running.id, { ...request, greeting, answer, author: author() });
+        await member.addQDevice(running.id, { ...request, greeting, answer, author: author() });
       }),
   );
 }
 
-export function removeWitness(context: DriverContext, clusterId: string): string {
+export function removeQDevice(context: DriverContext, clusterId: string): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
   const member = memberOf(fleet, clusterId);
   return operations.start(
     {
-      kind: 'remove-witness',
+      kind: 'remove-qdevice',
       title: `Remove the QDevice of ${cluster.name}`,
       result: `${cluster.name} no longer has a QDevice.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
-      again: () => removeWitness(context, clusterId),
+      again: () => removeQDevice(context, clusterId),
     },
     async (running) => {
-      await cancellable(running, [member], () => member.removeWitness(running.id, author()));
+      await cancellable(running, [member], () => member.removeQDevice(running.id, author()));
       const host = fleet.hosts().find((one) => one.report?.services.some(({ name }) => name === 'witness') === true);
       if (cluster.engine !== BUNDLED || host === undefined) return;
       // The cluster works without it, so what is left on its host is no failure.

@@ -37,7 +37,7 @@ const votes = computed(
   () => new Set(ring.value.nodes.filter(({ key }) => key === part || others.includes(key)).map((own) => own.votes)),
 );
 const link = computed(() => ring.value.links.find(({ key }) => key === part) ?? null);
-const device = computed(() => (part === ring.value.witness?.key ? ring.value.conf.quorum.device : null));
+const device = computed(() => (part === ring.value.qdevice?.key ? ring.value.conf.quorum.device : null));
 const links = computed(() => ring.value.links.filter(({ mark }) => mark !== 'removed').map((entry) => entry.link));
 const hasPriorities = computed(
   () => transportOf({ document: parse(ring.value.text), dialect: context.facts.dialect }) === 'knet',

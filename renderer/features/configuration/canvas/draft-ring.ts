@@ -57,7 +57,7 @@ export interface DraftRing {
   readonly nodes: readonly DraftNode[];
   readonly links: readonly DraftLink[];
   readonly quorum: RingPart;
-  readonly witness: DraftQDevice | null;
+  readonly qdevice: DraftQDevice | null;
 }
 
 const blockOf = ({ line, closeLine }: Section): Block => ({ from: line, to: closeLine ?? line });
@@ -137,11 +137,11 @@ export function draftRing(origin: string, text: string): DraftRing {
       mark: changes.some((change) => isIn(change, /^quorum$/)) ? 'changed' : null,
       blocks: sectionsAt(after, 'quorum').map(blockOf),
     },
-    witness:
+    qdevice:
       device === null
         ? null
         : {
-            key: 'witness',
+            key: 'qdevice',
             host: device.host,
 
             mark: markOf(
@@ -158,8 +158,8 @@ const markOf = (was: boolean, is: boolean, isChanged: boolean): ChangeMark | nul
   !was ? 'added' : !is ? 'removed' : isChanged ? 'changed' : null;
 
 /** The keys of the parts that a line belongs to. An address belongs to its node and to its link. */
-export function partsAt({ nodes, links, quorum, witness }: DraftRing, line: number): string[] {
-  const votes = witness !== null && holdsLine(witness, line) ? witness : quorum;
+export function partsAt({ nodes, links, quorum, qdevice }: DraftRing, line: number): string[] {
+  const votes = qdevice !== null && holdsLine(qdevice, line) ? qdevice : quorum;
   return [...nodes, ...links, votes].filter((part) => holdsLine(part, line)).map(({ key }) => key);
 }
 

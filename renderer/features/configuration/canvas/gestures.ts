@@ -154,7 +154,7 @@ function setClusterName({ facts, ring }: GestureContext, name: string): Planned 
 
 function removeQDevice({ facts, live, ring }: GestureContext): Planned {
   const { device } = ring.conf.quorum;
-  return device !== null && live?.removesQDevice === true && ring.witness?.mark !== 'added'
+  return device !== null && live?.removesQDevice === true && ring.qdevice?.mark !== 'added'
     ? ok({ kind: 'procedure', edit: { kind: 'remove-qdevice', device } })
     : toEdit(ok(withoutQDevice(ring.text, facts)));
 }
@@ -199,7 +199,7 @@ function planOnPart(gesture: Extract<Gesture, Aim>, context: GestureContext): Pl
     key === gesture.part && mark !== 'removed';
   const node = ring.nodes.find(isAimed);
   const link = ring.links.find(isAimed)?.link;
-  const isQDevice = ring.witness !== null && isAimed(ring.witness);
+  const isQDevice = ring.qdevice !== null && isAimed(ring.qdevice);
   if (gesture.kind === 'remove') {
     if (node !== undefined)
       return live !== null && node.mark !== 'added'
@@ -231,7 +231,7 @@ export function planGesture(gesture: Gesture, context: GestureContext): Planned 
       return toEdit(withProposedNode(ring.text, facts), { part: `node ${ring.conf.nodelist.length}` });
     case 'add-qdevice':
       if (live !== null) return ok({ kind: 'ask', about: gesture.kind });
-      return toEdit(withProposedQDevice(ring.text, facts), { part: 'witness', field: 'host' });
+      return toEdit(withProposedQDevice(ring.text, facts), { part: 'qdevice', field: 'host' });
     case 'add-link':
       return addLink(null, context);
     case 'connect-all':

@@ -14,7 +14,7 @@ export interface LiveParts {
 }
 
 /** A part that the draft adds has no state, and neither has any part while no node is reachable. */
-export function findLiveParts({ nodes, witness }: DraftRing, cluster: ClusterView | null): LiveParts {
+export function findLiveParts({ nodes, qdevice }: DraftRing, cluster: ClusterView | null): LiveParts {
   const online: string[] = [];
   const offline: Record<string, string> = {};
   const states: Record<string, LiveState> = {};
@@ -28,8 +28,8 @@ export function findLiveParts({ nodes, witness }: DraftRing, cluster: ClusterVie
     if (member.state === 'member') online.push(key);
     else if (member.status.state !== 'unknown') offline[key] = member.status.why ?? 'It is off on purpose.';
   }
-  const device = witness?.mark === null ? qdeviceWords(cluster, []) : null;
-  if (device?.tone === 'good') online.push('witness');
-  else if (device?.tone === 'warn') offline['witness'] = device.label;
+  const device = qdevice?.mark === null ? qdeviceWords(cluster, []) : null;
+  if (device?.tone === 'good') online.push('qdevice');
+  else if (device?.tone === 'warn') offline['qdevice'] = device.label;
   return { online, offline, states };
 }

@@ -102,7 +102,7 @@ function listEdits(parts: readonly string[], context: MenuContext): { edits: Men
     ];
     return { edits, removal: remove(`link ${link}`) };
   }
-  if (part === ring.witness?.key && ring.witness.mark !== 'removed')
+  if (part === ring.qdevice?.key && ring.qdevice.mark !== 'removed')
     return { edits: [edit('Edit host and algorithm')], removal: remove('QDevice') };
   if (part !== '') return { edits: [] };
   return {

@@ -90,7 +90,7 @@ export function useDiagram(draft: CanvasDraft) {
     // The file cannot tell that the nodes outside of the main partition have quorum too.
     const isSplit = failedKeys.value === null && draft.cluster !== null && isSplitBrain(draft.cluster);
     const counted = isSplit ? { ...predicted, isSplitBrain: true } : predicted;
-    const isUnchanged = [...ring.nodes, ring.quorum, ring.witness].every((part) => (part?.mark ?? null) === null);
+    const isUnchanged = [...ring.nodes, ring.quorum, ring.qdevice].every((part) => (part?.mark ?? null) === null);
     if (failedKeys.value !== null || down.value.length === 0 || !isUnchanged || facts.ring === undefined)
       return counted;
     // The cluster knows more than the file, for example after `pvecm expected` or with last_man_standing.
@@ -99,8 +99,8 @@ export function useDiagram(draft: CanvasDraft) {
   });
   const device = steady((): DeviceState | null => {
     const { cluster, ring } = draft;
-    if (ring.witness === null) return null;
-    const { host, key, mark } = ring.witness;
+    if (ring.qdevice === null) return null;
+    const { host, key, mark } = ring.qdevice;
     const isDown = down.value.includes(key);
     const state = isDown
       ? (live.value.offline[key]?.toLowerCase() ?? 'failed')

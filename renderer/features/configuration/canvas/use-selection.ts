@@ -35,8 +35,8 @@ export function useSelection(
   );
 
   function findPart(key: string | null): RingPart | null {
-    const { links, nodes, quorum, witness } = ring();
-    return [...nodes, ...links, quorum, witness].find((part) => part?.key === key && part.mark !== 'removed') ?? null;
+    const { links, nodes, quorum, qdevice } = ring();
+    return [...nodes, ...links, quorum, qdevice].find((part) => part?.key === key && part.mark !== 'removed') ?? null;
   }
 
   const findElement = (key: string): HTMLElement | null =>

@@ -45,11 +45,11 @@ function countVotes(
     algorithm: voting.deciding === BUNDLED ? 'bundled' : (conf.quorum.device?.algorithm ?? ''),
     tieBreaker: conf.deviceKeys.get('quorum.device.net.tie_breaker') ?? 'lowest',
   };
-  const device = voting.witness === 0 ? null : decideQDeviceVote(rule, voting.ring, connected);
+  const device = voting.qdevice === 0 ? null : decideQDeviceVote(rule, voting.ring, connected);
   const winners: readonly Partition[] = device?.partitions ?? [];
   const memberVotes = members.reduce((sum, { votes }) => sum + votes, 0);
   const counted = partitions.map((partition): PartitionVotes => {
-    const deviceVotes = winners.includes(partition) ? voting.witness : 0;
+    const deviceVotes = winners.includes(partition) ? voting.qdevice : 0;
     const lost = members.filter((node) => !partition.includes(node)).map(({ nodeId }) => nodeId);
     const countFor = ({ quorum, deciding }: typeof voting) =>
       afterFailures(lost, members, { ...quorum, totalVotes: memberVotes + deviceVotes }, deciding);
@@ -89,7 +89,7 @@ export function votesWithout(
   failed: readonly string[],
   broken: readonly BrokenPair[] = [],
 ): DraftVotes {
-  const { ring: voters, witness: deviceVotes } = votingOf(ring.conf, reader);
+  const { ring: voters, qdevice: deviceVotes } = votingOf(ring.conf, reader);
   const gone = pickVoters(ring, voters, failed);
   const running = voters.filter((voter) => !gone.includes(voter));
   const failedLinks = ring.links.filter(({ key }) => failed.includes(key)).map(({ link }) => link);
@@ -101,7 +101,7 @@ export function votesWithout(
     return down.length === 0 || linksAt(a).some((link) => !down.includes(link) && linksAt(b).includes(link));
   };
   const partitions = connectedParts(running, (a, b) => isConnected(placeOf.get(a) ?? -1, placeOf.get(b) ?? -1));
-  const outcome = countVotes(ring, reader, voters, partitions, failed.includes('witness') ? [] : partitions);
+  const outcome = countVotes(ring, reader, voters, partitions, failed.includes('qdevice') ? [] : partitions);
   const [best] = outcome.partitions.toSorted((a, b) => Number(b.quorate) - Number(a.quorate) || b.votes - a.votes);
   return {
     totalVotes: best?.votes ?? 0,

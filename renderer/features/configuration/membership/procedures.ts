@@ -88,7 +88,7 @@ export const useProcedures = defineStore('conf-procedures', () => {
         ? `The QDevice will use the ${algorithm} algorithm, as set in your draft. Your other settings remain in the draft and can be applied afterward.`
         : `The setup uses ${algorithm}. Your choice of ${typed?.algorithm} and your other settings remain in the draft and can be applied afterward.`;
     keepDraft();
-    dialogs.open({ kind: 'add-witness', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });
+    dialogs.open({ kind: 'add-qdevice', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });
   }
 
   function changeAddresses(cluster: ClusterView, subject: AddressSubject): void {
@@ -102,7 +102,7 @@ export const useProcedures = defineStore('conf-procedures', () => {
     else if (edit.kind === 'add-qdevice') addQDevice(cluster);
     else {
       keepDraft();
-      if (!('node' in edit)) return dialogs.open({ kind: 'remove-witness', clusterId });
+      if (!('node' in edit)) return dialogs.open({ kind: 'remove-qdevice', clusterId });
       const nodeId = cluster.members.find(({ name }) => name === edit.node.name)?.nodeId ?? edit.node.nodeId ?? 0;
       if (edit.kind === 'rename-node') dialogs.open({ kind: 'rename', clusterId, nodeId, name: edit.name });
       else dialogs.open({ kind: 'remove-node', clusterId, nodeId });

@@ -135,25 +135,25 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     const device = `device {\nmodel: net\nvotes: 1\nnet {\nhost: ${hosts.address('qnetd')}\nalgorithm: ffsplit\n}\n}\n`;
     await replaceDraft(page, (await readConf()).replace('votequorum\n', `$&${device}`));
     await page.getByRole('button', { name: 'Set up the QDevice…' }).click();
-    await at('witness-dialog')
+    await at('qdevice-dialog')
       .getByLabel('Host', { exact: true })
       .locator(`option[value="${id}"]:checked`)
       .waitFor({ state: 'attached' });
-    await at('witness-dialog').getByText('Checking the cluster').waitFor({ state: 'detached' });
-    assert.equal(await at('plan-steps').count(), 1, await at('witness-dialog').innerText());
+    await at('qdevice-dialog').getByText('Checking the cluster').waitFor({ state: 'detached' });
+    assert.equal(await at('plan-steps').count(), 1, await at('qdevice-dialog').innerText());
     await at('plan-steps').getByRole('button').click();
-    await at('witness-dialog')
+    await at('qdevice-dialog')
       .getByText(`pvecm qdevice setup ${hosts.address('qnetd')}`)
       .waitFor();
     await inAllLooks(view, 'pvecm-qdevice');
-    await start(at('witness-confirm'), 'add-witness');
+    await start(at('qdevice-confirm'), 'add-qdevice');
     await assertVotes(3);
     await at('conf-procedure-runs').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Discard changes', disabled: true }).waitFor();
     await openScreen('Topology');
     await at('cluster-menu').click();
     await choose(/^Remove the QDevice/);
-    await start(at('remove-witness-confirm'), 'remove-witness');
+    await start(at('remove-qdevice-confirm'), 'remove-qdevice');
     await assertVotes(2);
   });
 

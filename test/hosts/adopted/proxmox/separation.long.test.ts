@@ -53,9 +53,9 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     const plan = await on.planQDevice();
     assert.deepEqual(listCommands(plan), [`pvecm qdevice setup ${on.hosts.address('qnetd')} --force`]);
     assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
-    const { error } = await on.finish(on.app.api.addWitness(on.cluster.id, on.hostOf('qnetd').id), 'failed');
+    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, on.hostOf('qnetd').id), 'failed');
     assert.match(error ?? '', /^Confirm this first: Add the QDevice although the node count is odd/);
-    await on.finish(on.app.api.addWitness(on.cluster.id, on.hostOf('qnetd').id, agreeTo(plan)), 'done');
+    await on.finish(on.app.api.addQDevice(on.cluster.id, on.hostOf('qnetd').id, agreeTo(plan)), 'done');
     await assertQDevice(NODES, 'lms', 5);
   });
 
@@ -135,12 +135,12 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
 
   test('removes the QDevice, and restores it when that fails', async () => {
     await on.run('hp2', 'touch /run/fail-corosync-qdevice-stop');
-    const { error } = await on.finish(on.app.api.removeWitness(on.cluster.id), 'failed');
+    const { error } = await on.finish(on.app.api.removeQDevice(on.cluster.id), 'failed');
     assert.match(error ?? '', /systemctl stop corosync-qdevice.* The cluster is as healthy as before\.$/s);
     await assertQDevice(['hp1', 'hp2'], 'ffsplit', 3);
 
     assert.deepEqual((await on.app.api.planQDeviceRemoval(on.cluster.id))?.tolerance, { before: 1, after: 0 });
-    await on.finish(on.app.api.removeWitness(on.cluster.id), 'done');
+    await on.finish(on.app.api.removeQDevice(on.cluster.id), 'done');
     await on.assertNoQDevice(['hp1', 'hp2']);
   });
 

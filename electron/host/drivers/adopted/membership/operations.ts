@@ -146,14 +146,14 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
 });
 
 interface QDeviceMethods {
-  readonly planWitness: Method<[hostId: string], Promise<QDevicePlan>>;
-  readonly addWitness: Method<[hostId: string, answers?: PlanAnswers], string>;
+  readonly planQDevice: Method<[hostId: string], Promise<QDevicePlan>>;
+  readonly addQDevice: Method<[hostId: string, answers?: PlanAnswers], string>;
   readonly planQDeviceRemoval: Method<[], Promise<ProcedurePlan>>;
-  readonly removeWitness: Method<[answers?: PlanAnswers], string>;
+  readonly removeQDevice: Method<[answers?: PlanAnswers], string>;
 }
 
 export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => ({
-  async planWitness({ fleet }, clusterId, hostId) {
+  async planQDevice({ fleet }, clusterId, hostId) {
     const server = fleet.host(hostId);
     const { plan } = await planners.add(fleet, clusterId, server);
     return {
@@ -166,22 +166,22 @@ export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => 
       procedure: plan,
     };
   },
-  addWitness(context, clusterId, hostId, answers) {
+  addQDevice(context, clusterId, hostId, answers) {
     const { fleet } = context;
     const { name } = fleet.cluster(clusterId);
     const server = fleet.host(hostId);
     const title = `Add a QDevice on ${server.entry.name} to ${name}`;
     const result = `The QDevice on ${server.entry.name} now provides its vote to ${name}.`;
-    const operation = { kind: 'add-witness', title, result, clusterId, hostIds: [hostId] } as const;
+    const operation = { kind: 'add-qdevice', title, result, clusterId, hostIds: [hostId] } as const;
     return startProcedure(context, operation, () => planners.add(fleet, clusterId, server), answers);
   },
   planQDeviceRemoval: async ({ fleet }, clusterId) => (await planners.remove(fleet, clusterId)).plan,
-  removeWitness(context, clusterId, answers) {
+  removeQDevice(context, clusterId, answers) {
     const { fleet } = context;
     const { name } = fleet.cluster(clusterId);
     const title = `Remove the QDevice from ${name}`;
     const result = `The QDevice was removed from ${name}.`;
-    const operation = { kind: 'remove-witness', title, result, clusterId, hostIds: [] } as const;
+    const operation = { kind: 'remove-qdevice', title, result, clusterId, hostIds: [] } as const;
     return startProcedure(context, operation, () => planners.remove(fleet, clusterId), answers);
   },
 });

@@ -8,7 +8,7 @@ const READER = { dialect: 'corosync3', hasTree: false } as const;
 /** A survey has these. */
 interface PresentFaults {
   readonly status: { readonly members: readonly { readonly nodeId: number; readonly state: string }[] };
-  readonly view: { readonly facts: Pick<ClusterFacts, 'witnessAway'> };
+  readonly view: { readonly facts: Pick<ClusterFacts, 'qdeviceAway'> };
 }
 
 /** `leaving`: the ids of further nodes that count as failed. */
@@ -19,6 +19,6 @@ export function compareTolerance(
   leaving: readonly number[] = [],
 ): NonNullable<ProcedurePlan['tolerance']> {
   const offline = [...leaving, ...status.members.flatMap(({ nodeId, state }) => (state === 'absent' ? nodeId : []))];
-  const count = (text: string): number => forecastVotes(text, offline, READER, !view.facts.witnessAway).tolerated;
+  const count = (text: string): number => forecastVotes(text, offline, READER, !view.facts.qdeviceAway).tolerated;
   return { before: count(before), after: count(after) };
 }
