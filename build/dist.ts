@@ -117,7 +117,7 @@ async function main(named: readonly string[]): Promise<number> {
 }
 
 // electron-builder runs in a process group of its own, which ends when this process exits.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
   console.error(`No package was made: ${messageOf(error)}`);
   return 1;

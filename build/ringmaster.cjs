@@ -1,11 +1,13 @@
 #!/usr/bin/env node
 /**
- * `npx ringmaster`: the program of `npm start`, run from its sources or as built in an installed package. `npx ringmaster lab` and
+ * `npx ringmaster` and `npm start`: the app, run from its sources or as built in an installed package. `npx ringmaster lab` and
  * `npx ringmaster agent` are `npm run lab` and `npm run build:agent`, which an installed package lacks. The subcommands of
  * commands.json run without a window.
  */
+require('./node-setup.cjs');
 const { spawnSync } = require('node:child_process');
 const { existsSync, readFileSync, statSync } = require('node:fs');
+const { runMain } = require('node:module');
 const { join } = require('node:path');
 
 const project = join(__dirname, '..');
@@ -30,7 +32,7 @@ function findSubcommands() {
   const source = join(project, 'electron', 'command', 'main.ts');
   if (!existsSync(source)) return join(project, 'dist', 'npm', 'build', 'command.cjs');
   const bundle = join(project, 'dist', 'command', 'command.cjs');
-  const builder = [join(__dirname, 'runtime.cjs'), join(__dirname, 'command-bundle.ts')];
+  const builder = [join(__dirname, 'command-bundle.ts')];
   return isBundleCurrent(bundle) || spawnSync(process.execPath, builder, { stdio: 'ignore' }).status === 0
     ? bundle
     : source;
@@ -44,11 +46,10 @@ function findProgram() {
 }
 
 const { names, watchOptions, watchVariables } = require('./commands.json');
-const isSubcommand = names.includes(process.argv[2]);
-const isWatch = process.argv[2] === 'watch';
-const program = isSubcommand ? findSubcommands() : findProgram();
-process.argv.splice(2, 0, ...(isWatch ? watchOptions : []), program);
-if (isWatch) Object.assign(process.env, watchVariables);
-const { child } = require('./runtime.cjs');
-// A script that interrupts an apply signals this process only.
-if (isSubcommand && process.platform !== 'win32') process.on('SIGINT', () => child.kill('SIGINT'));
+process.argv[1] = names.includes(process.argv[2]) ? findSubcommands() : findProgram();
+// V8 and malloc(3) read these settings only when a process starts. Windows has no execve(2).
+if (process.argv[2] === 'watch' && process.platform !== 'win32') {
+  const args = [process.execPath, ...watchOptions, ...process.argv.slice(1)];
+  process.execve(process.execPath, args, { ...process.env, ...watchVariables });
+}
+runMain();

@@ -4,6 +4,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../agent/core/result.ts';
+import './node-setup.cjs';
 import { project } from './project.ts';
 import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
 import { baseOfLanding, presentCommit } from './test-run/changes.ts';
@@ -65,7 +66,7 @@ function commandLine() {
 }
 
 process.chdir(project);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130));
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130));
 // Each running job listens for the end of this process.
 process.setMaxListeners(0);
 

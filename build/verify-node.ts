@@ -14,7 +14,7 @@ import type { AgentManifest } from './agent-bundle.ts';
 import { ARCHES, type Arch } from './agent-runtime.ts';
 import { hashOf } from './archive.ts';
 
-const USAGE = `usage: node build/runtime.cjs build/verify-node.ts BUNDLE DOWNLOADS KEYRING
+const USAGE = `usage: node build/verify-node.ts BUNDLE DOWNLOADS KEYRING
 
   BUNDLE     the folder of the agent's archives, dist/agent
   DOWNLOADS  a folder with SHASUMS256.txt.asc and the archives node-vVERSION-linux-ARCH.tar.gz of the Node project

@@ -44,7 +44,7 @@ jobs:
           done
           get https://github.com/nodejs/release-keys/raw/HEAD/gpg/pubring.kbx
       - name: Compare the servers' Node with the signed archives
-        run: node build/runtime.cjs build/verify-node.ts dist/agent "$RUNNER_TEMP/node" "$RUNNER_TEMP/node/pubring.kbx"
+        run: node build/verify-node.ts dist/agent "$RUNNER_TEMP/node" "$RUNNER_TEMP/node/pubring.kbx"
 
   # For a tag, that workflow also runs all long tests.
   test:

@@ -158,4 +158,4 @@ jobs:
         run: npm run test:long -- "$FILE"
       # test:long would kill a file that takes much longer than its default cases.
       - name: Run all cases
-        run: env "$CASES" node build/runtime.cjs "$FILE"
+        run: env "$CASES" node "$FILE"

@@ -94,7 +94,7 @@ export function describeApplyMatrix(definition: TargetDefinition): void {
         const resets = `resets: ${availability.resets.map(({ node }) => node).join(' ') || 'none'}`;
         console.log(`${hasPassed ? 'ok' : 'FAILED'} ${name}: ${outcome}, ${elapsed()}, ${outage}, ${resets}`);
         if (hasPassed) return;
-        const replay = `APPLY_MATRIX_ONLY=${name} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+        const replay = `APPLY_MATRIX_ONLY=${name} node ${relative('.', process.argv[1] ?? '')}`;
         console.log([...violations, ...steps, ...(await readLogs(target))].join('\n'));
         assert.fail([...violations, `Replay: ${replay}`].join('\n'));
       });

@@ -85,8 +85,10 @@ class FileBench {
   }
 
   async run(): Promise<void> {
-    const interrupted = (): void => void this.#lab.down().then(() => process.exit(1));
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupted);
+    // One Ctrl-C can arrive twice: from the terminal and from npm.
+    let ending: Promise<never> | undefined;
+    const interrupted = (): void => void (ending ??= this.#lab.down().then(() => process.exit(1)));
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupted);
     try {
       await this.#lab.up(this.#plan.engine, this.#count);
       if (this.#count === 3) await this.#startEtcd();

@@ -176,8 +176,10 @@ export async function benchNodes(args: readonly string[]): Promise<void> {
   const releases = values.beside === undefined ? [null] : [null, values.beside];
   const benches = possible.flatMap((engine) => releases.map((release) => new NodesBench(engine, release)));
   const down = (): Promise<unknown> => Promise.all(benches.map(({ lab }) => lab.down()));
-  const interrupted = (): void => void down().then(() => process.exit(1));
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupted);
+  // One Ctrl-C can arrive twice: from the terminal and from npm.
+  let ending: Promise<never> | undefined;
+  const interrupted = (): void => void (ending ??= down().then(() => process.exit(1)));
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupted);
   try {
     for (const count of counts) {
       const parts = PARTS.filter((part) => words.includes(part) && (part !== 'upgrade' || count === counts.at(-1)));

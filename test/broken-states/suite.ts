@@ -83,7 +83,7 @@ export function describeBrokenStates(
           if (mistakes.length === 0) return;
           console.log(mistakes.map((mistake) => `    ! ${mistake}`).join('\n'));
           const engine = isAgent(type) ? `BROKEN_STATES_ENGINE=${type.replace('agent-', '')} ` : '';
-          const replay = `${engine}BROKEN_STATES_ONLY=${state.id} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+          const replay = `${engine}BROKEN_STATES_ONLY=${state.id} node ${relative('.', process.argv[1] ?? '')}`;
           assert.fail([...mistakes, ...steps, `Replay: ${replay}`].join('\n'));
         };
         if (journalDirectory !== '') {

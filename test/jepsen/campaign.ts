@@ -49,8 +49,10 @@ const HEAL_MS = 90_000;
 export async function campaign(options: CampaignOptions): Promise<Campaign> {
   const { minutes, seed, engine, say } = options;
   const nodes = await Nodes.up(options.nodes, engine, say);
-  const interrupted = (): void => void nodes.down().then(() => process.exit(1));
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupted);
+  // One Ctrl-C can arrive twice: from the terminal and from npm.
+  let ending: Promise<never> | undefined;
+  const interrupted = (): void => void (ending ??= nodes.down().then(() => process.exit(1)));
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupted);
   try {
     if (options.rules !== undefined) await nodes.setRules(options.rules);
     return await onNodes(nodes, options, Math.ceil(minutes * (1 + MAX_EXTENSION) * 4 + 2) * 3);

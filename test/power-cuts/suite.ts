@@ -57,7 +57,7 @@ export function describePowerCuts(definition: TargetDefinition): void {
         };
         const fail = (reasons: readonly string[]): never => {
           if (!isVerbose) console.log(steps.join('\n'));
-          const replay = `POWER_CUTS_ONLY=${name} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+          const replay = `POWER_CUTS_ONLY=${name} node ${relative('.', process.argv[1] ?? '')}`;
           return assert.fail([...reasons, `Replay: ${replay}`].join('\n'));
         };
         const { claims, truth } = await runCut(target, cut, log).catch((error: unknown) => {

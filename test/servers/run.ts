@@ -72,7 +72,7 @@ if (unknown.length > 0) refuse(`There is no story or option ${unknown.join(', ')
 if (process.platform !== 'linux' || process.arch !== 'x64' || process.getuid?.() !== 0)
   refuse('The servers need root on Debian for x64.');
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130));
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130));
 const waiting = (holder: string): void => console.log(`Waiting for ${holder}`);
 // All servers of this machine share one network namespace.
 await withLock('servers', 'plays stories on the servers', waiting, async () => {

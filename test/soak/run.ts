@@ -59,7 +59,7 @@ function* pairs(): Generator<Pair> {
 const missing = await installPackages(true);
 const why = whyNoLab || (missing.length > 0 && `it needs ${missing.join(', ')}`);
 if (why !== false) refuse(`It cannot run here: ${why}.`);
-process.once('SIGINT', () => process.exit(130));
+process.on('SIGINT', () => process.exit(130));
 const begun = Date.now();
 const say = (line: string): void =>
   console.log(`${String(Math.round((Date.now() - begun) / 1000)).padStart(5)} s ${line}`);

@@ -1,7 +1,7 @@
 /**
  * Records how real Corosync behaves with files that stop a cluster: three nodes in namespaces start with the same file.
  * `corosync -t` accepts most of these files. Run it as root, after a change of conf-ring-files.ts:
- *   node build/runtime.cjs test/node/conf/conf-rings.ts > test/fixtures/corosync-rings.jsonl
+ *   node test/node/conf/conf-rings.ts > test/fixtures/corosync-rings.jsonl
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /** SIGKILL for `ringmaster` or `pvecm` leaves none of its processes. */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -31,19 +31,22 @@ async function killWhen(child: ChildProcess, isReady: () => boolean): Promise<vo
   assert.ok(await until(() => listProcesses().length === 0, 15_000, 100), listProcesses().join('\n'));
 }
 
-const runs = (program: RegExp) => (): boolean => listProcesses().some((line) => program.test(line));
 const hasStarted = (): boolean => existsSync(join(user.home, 'started'));
 /** It reads no input, and ignores the signals that ask it to end. */
 const STUBBORN = `sh -c 'trap "" HUP TERM; sleep 100 & touch started; wait'`;
 
-test('a command that waits for its input', () =>
-  killWhen(user.start('check', '-').child, runs(/(command\.cjs|main\.ts) check/)));
+/** The input does not fit into the pipe, so the write ends only when the command reads it. */
+async function killWhileReading(child: ChildProcessWithoutNullStreams): Promise<void> {
+  let isReading = false;
+  child.stdin.write('\n'.repeat(600_000), (error) => (isReading = !error));
+  await killWhen(child, () => isReading && listProcesses().length === 1);
+}
+
+test('a command that waits for its input', () => killWhileReading(user.start('check', '-').child));
 
 test('pvecm', () => {
   const args = [join(project, 'build', 'pvecm.cjs'), 'conf', 'check', '-'];
-  const reader = spawn('sleep', ['100'], { stdio: ['ignore', 'pipe', 'ignore'] });
-  const child = spawn(process.execPath, args, { env: user.env, stdio: [reader.stdout, 'ignore', 'ignore'] });
-  return killWhen(child, runs(/main\.ts pvecm/)).finally(() => reader.kill());
+  return killWhileReading(spawn(process.execPath, args, { env: user.env }));
 });
 
 test('a ProxyCommand', () => {
