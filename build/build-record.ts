@@ -1,5 +1,5 @@
 /** Records the files that a build has read and written, so that the next start knows whether its output is current. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../agent/os/durable-file.ts';
@@ -9,6 +9,9 @@ const LOCK_FILES = ['package-lock.json', 'node_modules/.package-lock.json'];
 
 /** The hash of a folder, a virtual module or a missing file. */
 const NO_FILE = 'no file';
+
+/** A file system may give two writes within this time the same ctime. */
+const CTIME_PRECISION_MS = 2000;
 
 /** All paths are relative to `root`. */
 export interface Build {
@@ -24,21 +27,28 @@ export function isBuildCurrent(build: Build): boolean {
   const recorded = readRecord(join(build.root, build.recordFile));
   if (recorded === null) return false;
   const files = new Set([...recorded.keys(), ...build.outputs, ...listExtraInputs(build)]);
-  return [...files].every((file) => recorded.get(file) === hashFile(join(build.root, file)));
+  return [...files].every((file) => {
+    const entry = recorded.get(file);
+    const path = join(build.root, file);
+    return Array.isArray(entry) && (entry[1] === statFile(path)?.ctimeMs || entry[0] === hashFile(path));
+  });
 }
 
 /** `modules` is the bundler's module graph. A file that was saved after `startedMs` may have been read before that, so it counts as changed. */
 export function recordBuild(build: Build, modules: readonly string[], startedMs: number): void {
   const inputs = [...modules.filter((file) => !file.includes('node_modules/')), ...listExtraInputs(build)];
-  const record: Record<string, string> = {};
-  for (const file of inputs) {
+  const record: Record<string, [hash: string, ctimeMs: number | null]> = {};
+  for (const file of [...inputs, ...build.outputs]) {
     const path = join(build.root, file);
-    const hash = hashFile(path);
-    const savedMs = hash === NO_FILE ? 0 : (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
+    const contents = hashFile(path);
+    const { mtimeMs = 0, ctimeMs = Infinity } = (contents === NO_FILE ? undefined : statFile(path)) ?? {};
     // A file from a machine whose clock is ahead must not cause a build at every start.
-    record[file] = savedMs >= startedMs && savedMs <= Date.now() + 1000 ? 'changed' : hash;
+    const isChanged = !build.outputs.includes(file) && mtimeMs >= startedMs && mtimeMs <= Date.now() + 1000;
+    // No program can set a ctime back, so the next check need not read a file that has kept its ctime.
+    record[file] = isChanged
+      ? ['changed', null]
+      : [contents, ctimeMs < Date.now() - CTIME_PRECISION_MS ? ctimeMs : null];
   }
-  for (const file of build.outputs) record[file] = hashFile(join(build.root, file));
   replaceFile(join(build.root, build.recordFile), JSON.stringify(record));
 }
 
@@ -47,10 +57,12 @@ const listExtraInputs = ({ extraInputs, root }: Build): string[] => [
   ...globSync([...extraInputs], { cwd: root }).map((file) => file.replaceAll('\\', '/')),
 ];
 
+const statFile = (path: string) => statSync(path, { throwIfNoEntry: false });
+
 /** Compares contents, because `mv`, `cp -p` and archives give a changed file an old time. */
 function hashFile(path: string): string {
   try {
-    return createHash('sha256').update(readFileSync(path)).digest('base64');
+    return hash('sha256', readFileSync(path), 'base64');
   } catch {
     return NO_FILE;
   }

@@ -1,11 +1,10 @@
 /** Bundles the `ringmaster` command without a window (electron/command). From its sources it would take seconds to start. */
-import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { quoteAll } from '../agent/core/shell-word.ts';
 import { replaceFile } from '../agent/os/durable-file.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
+import { recordBuild } from './build-record.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import COMMANDS from './commands.json' with { type: 'json' };
 import { inlineNodeScripts } from './node-scripts.ts';
@@ -50,18 +49,9 @@ for name in ${quoteAll(COMMANDS.names)}; do
   if [ "\${1-}" = "$name" ]; then exec "$here/node" "$here/command.cjs" "$@"; fi
 done`;
 
-/** For a checkout. ringmaster.cjs compares the record before each start, which must not take the time to load TypeScript. */
-async function buildInCheckout(): Promise<void> {
-  const folder = join(project, 'dist', 'command');
+// In a checkout, ringmaster.cjs runs this file when the bundle is stale.
+if (import.meta.main) {
   const startedMs = Date.now();
-  const inputs = (await buildCommand(join(folder, 'command.cjs'))).filter((path) => !path.includes('node_modules/'));
-  const scripts = globSync('electron/host/node-scripts/*', { cwd: project });
-  // No program can set a file's ctime back.
-  const record = [...inputs, ...scripts, 'package-lock.json', 'build/command-bundle.ts'].map((path) => {
-    const { ctimeMs } = statSync(join(project, path));
-    return [path, ctimeMs >= startedMs && ctimeMs <= Date.now() ? 0 : ctimeMs];
-  });
-  replaceFile(join(folder, 'sources.json'), JSON.stringify(record));
+  const inputs = await buildCommand(join(project, ...COMMANDS.build.outputs));
+  recordBuild({ root: project, ...COMMANDS.build }, inputs, startedMs);
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) await buildInCheckout();

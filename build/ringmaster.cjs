@@ -6,9 +6,10 @@
  */
 require('./node-setup.cjs');
 const { spawnSync } = require('node:child_process');
-const { existsSync, readFileSync, statSync } = require('node:fs');
+const { existsSync } = require('node:fs');
 const { runMain } = require('node:module');
 const { join } = require('node:path');
+const { build, names, watchOptions, watchVariables } = require('./commands.json');
 
 const project = join(__dirname, '..');
 const COMMANDS = {
@@ -17,25 +18,14 @@ const COMMANDS = {
   agent: { source: 'agent-bundle.ts', built: 'agent-bundle.mjs' },
 };
 
-/** command-bundle.ts writes the record. */
-function isBundleCurrent(bundle) {
-  try {
-    const record = JSON.parse(readFileSync(join(bundle, '..', 'sources.json'), 'utf8'));
-    return existsSync(bundle) && record.every(([path, ctimeMs]) => statSync(join(project, path)).ctimeMs === ctimeMs);
-  } catch {
-    return false;
-  }
-}
-
 /** A checkout that this user cannot write to runs the sources, which is slower. */
 function findSubcommands() {
   const source = join(project, 'electron', 'command', 'main.ts');
   if (!existsSync(source)) return join(project, 'dist', 'npm', 'build', 'command.cjs');
-  const bundle = join(project, 'dist', 'command', 'command.cjs');
-  const builder = [join(__dirname, 'command-bundle.ts')];
-  return isBundleCurrent(bundle) || spawnSync(process.execPath, builder, { stdio: 'ignore' }).status === 0
-    ? bundle
-    : source;
+  const isBuilt =
+    require('./build-record.ts').isBuildCurrent({ root: project, ...build }) ||
+    spawnSync(process.execPath, [join(__dirname, 'command-bundle.ts')], { stdio: 'ignore' }).status === 0;
+  return isBuilt ? join(project, ...build.outputs) : source;
 }
 
 function findProgram() {
@@ -45,7 +35,6 @@ function findProgram() {
   return existsSync(sourceFile) ? sourceFile : join(project, 'dist', 'npm', 'build', built);
 }
 
-const { names, watchOptions, watchVariables } = require('./commands.json');
 process.argv[1] = names.includes(process.argv[2]) ? findSubcommands() : findProgram();
 // V8 and malloc(3) read these settings only when a process starts. Windows has no execve(2).
 if (process.argv[2] === 'watch' && process.platform !== 'win32') {

@@ -14,11 +14,11 @@ export default defineConfig({
   root: here,
   base: './',
   plugins: [vue(), manualAsHtml(), ofPage],
-  // Browsers since 2024: they know light-dark() and nested rules, which need no translation then.
   build: {
     outDir: join(here, '../dist/renderer'),
     emptyOutDir: true,
-    target: ['chrome123', 'firefox120', 'safari17.5'],
+    // The Electron of the tests, Firefox ESR, and the first Safari with `using`. The manual names them in installing.md.
+    target: ['chrome146', 'firefox153', 'safari27.3'],
     // A picture inside the script would need data: addresses where the policy forbids them.
     assetsInlineLimit: 0,
     // The editor is one large chunk, which is loaded only with its screen.
