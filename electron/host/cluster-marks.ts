@@ -1,6 +1,6 @@
 /**
- * The colour and the read-only mode that clusters have in this app. A mark belongs to hosts of the list, because a cluster
- * has no lasting id: it can be renamed, and another can have the same name. Pure.
+ * The colour and the read-only mode that clusters have in this app. A mark belongs to hosts of the list, so that
+ * read-only mode holds before they have reported their cluster, and after that is renamed. Pure.
  */
 import type { ClusterColour, ClusterMark, HostView } from './api.ts';
 

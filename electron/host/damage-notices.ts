@@ -6,6 +6,7 @@ import { isNewerTask, readTask } from '../../agent/core/task-log/task.ts';
 import { DRILL_FOLDER, drillStore } from './drill/drill-files.ts';
 import { SHUTDOWNS } from './drivers/shutdown/records.ts';
 import { ACKNOWLEDGED } from './fleet/acknowledgements.ts';
+import { CLUSTER_IDS } from './fleet/cluster-ids.ts';
 import { MOVING_HOSTS } from './fleet/moving-hosts.ts';
 import { OFF_NODES } from './fleet/off-marks.ts';
 import { RECENT_FILES } from './local-files/handles.ts';
@@ -54,6 +55,7 @@ const listNames = (directory: string, folder: string, pattern: RegExp): string[]
 
 const DOCUMENTS: readonly Store<unknown>[] = [
   HOSTS,
+  CLUSTER_IDS,
   SECRETS,
   OFF_NODES,
   MOVING_HOSTS,

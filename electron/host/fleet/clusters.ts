@@ -1,6 +1,6 @@
 /**
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
- * both the name and a node. A cluster keeps its id.
+ * both the name and a node. cluster-ids.ts gives each its id.
  */
 import type { ClusterOperation, ObservedCluster } from '../../../agent/core/health/cluster/assess.ts';
 import {
@@ -14,6 +14,7 @@ import {
 import { contradictEachOther } from '../../../agent/core/health/cluster/partitions.ts';
 import type { ClusterState } from '../api.ts';
 import { isOfDemo } from './demo-runs.ts';
+import { ClusterIds } from './cluster-ids.ts';
 import { clusterView, observeCluster, type KnownHost } from './cluster-view.ts';
 import { observedHostOf, type HostReport } from './host-report.ts';
 
@@ -78,32 +79,19 @@ interface ReportGroup {
 }
 
 /** `operationOn` gives the operation by which the app is changing a cluster. */
-export function emptyClusters(operationOn: (clusterId: string) => ClusterOperation | null = () => null): Clusters {
+export function emptyClusters(
+  operationOn: (clusterId: string) => ClusterOperation | null = () => null,
+  ids = new ClusterIds(),
+): Clusters {
   let views = new Map<string, Settling>();
-  /** Name and nodes of each cluster at the last update, to recognise it. */
-  let identities = new Map<string, { key: string; nodes: Set<string> }>();
   let clusterIds = new Map<string, string>();
   const inputs = new Map<string, Parameters<typeof observeCluster>>();
   /** As `clusterIds`, but not from groups that a report without members may have merged by name alone. */
   let certainIds = new Map<string, string>();
 
-  const idFor = (group: ReportGroup, groups: readonly ReportGroup[], taken: ReadonlySet<string>): string => {
-    const free = [...identities].filter(([id, known]) => !taken.has(id) && known.key === group.key);
-    const [sameNodes] = free.find(([, known]) => sameCluster(known.nodes, group.nodes)) ?? [];
-    if (sameNodes !== undefined) return sameNodes;
-    // Nodes are matched by their first address, so none matches after link 0 is removed. Keep the id that these hosts had before.
-    for (const [id, known] of free) {
-      const isClaimed = groups.some((other) => other.key === known.key && sameCluster(known.nodes, other.nodes));
-      if (!isClaimed && group.reports.some((host) => clusterIds.get(host.id) === id)) return id;
-    }
-    const plain = !taken.has(group.key) && !identities.has(group.key);
-    return plain ? group.key : `${group.key}~${[...group.nodes].sort()[0] ?? group.reports[0]?.id}`;
-  };
-
   return {
     update: (reports, hosts, nowMs) => {
       const nextViews = new Map<string, Settling>();
-      const nextIdentities: typeof identities = new Map();
       const nextClusterIds = new Map<string, string>();
       const lastName = (hostId: string): string => views.get(clusterIds.get(hostId) ?? '')?.view.name ?? '';
       const nextCertainIds = new Map<string, string>();
@@ -111,8 +99,15 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
         certainIds.has(a) && certainIds.get(a) === certainIds.get(b);
       const groups = groupByCluster(reports, lastName, wereTogether);
       inputs.clear();
-      for (const group of groups) {
-        const id = idFor(group, groups, new Set(nextViews.keys()));
+      const seen = groups.map(({ key, nodes, reports: own }) => ({
+        key,
+        nodes: [...nodes],
+        hosts: own.map(({ id }) => id),
+        isCertain: own.every(({ status }) => status.members.length > 0),
+      }));
+      const assigned = ids.assign(seen);
+      for (const [index, group] of groups.entries()) {
+        const id = assigned[index] ?? group.key;
         const before = views.get(id) ?? null;
         const own = group.reports.map(({ source }) => source);
         const others = reports.filter((report) => !own.includes(report) && report.lab === own[0]?.lab);
@@ -124,17 +119,13 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
           ({ isLive, source }) => isLive && nowMs - source.heardMs < ANSWER_MS,
         );
         nextViews.set(id, settle(before, newest, contradictEachOther(answering), nowMs));
-        const nodes = group.nodes.size > 0 ? group.nodes : (identities.get(id)?.nodes ?? group.nodes);
-        nextIdentities.set(id, { key: group.key, nodes });
-        const isCertain = group.reports.every(({ status }) => status.members.length !== 0);
         for (const { id: hostId } of group.reports) {
           nextClusterIds.set(hostId, id);
-          const certainId = isCertain ? id : certainIds.get(hostId);
+          const certainId = seen[index]?.isCertain ? id : certainIds.get(hostId);
           if (certainId !== undefined) nextCertainIds.set(hostId, certainId);
         }
       }
       views = nextViews;
-      identities = nextIdentities;
       clusterIds = nextClusterIds;
       certainIds = nextCertainIds;
       return [...views.values()]

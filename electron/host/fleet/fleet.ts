@@ -16,8 +16,9 @@ import type {
 import type { HostReading } from '../read-host/host-reading.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
+import { ClusterIds } from './cluster-ids.ts';
 import { isOld } from './cluster-view.ts';
-import { emptyClusters, wasRemoved } from './clusters.ts';
+import { emptyClusters, wasRemoved, type Clusters } from './clusters.ts';
 import { DemoRuns, isOfDemo, type DemoOptions } from './demo-runs.ts';
 import { FleetLab, type LabLogin } from './fleet-lab.ts';
 import { FleetSettings, type ListedHosts, type Visit } from './fleet-settings.ts';
@@ -74,7 +75,7 @@ export class Fleet {
   readonly #options: FleetOptions;
   readonly #events: FleetEvents;
   readonly #hosts = new Map<string, RemoteHost>();
-  readonly #clusters = emptyClusters((clusterId) => this.#events.operationOn?.(clusterId) ?? null);
+  readonly #clusters: Clusters;
   readonly #shared = new SharedSessions((account) => wakeHostsOf(this.#hosts.values(), account));
   readonly remembered: RememberedSecrets;
   readonly tray: TraySetting;
@@ -90,6 +91,14 @@ export class Fleet {
   constructor(options: FleetOptions, events: FleetEvents) {
     this.#options = options;
     this.#events = events;
+    const storage = {
+      directory: options.settingsDirectory,
+      isWritable: (options.visit?.purpose ?? 'change') === 'change',
+      // A snapshot is being made when an id is saved.
+      warn: (message: string) => void setImmediate(() => this.#note('warning', message)),
+    };
+    const ids = new ClusterIds(options.capture === undefined ? storage : undefined);
+    this.#clusters = emptyClusters((clusterId) => events.operationOn?.(clusterId) ?? null, ids);
     this.demos = new DemoRuns(options.lab === null ? options : {});
     this.lab = new FleetLab(options.lab, this.demos, {
       hosts: this.#hosts,
