@@ -22,7 +22,7 @@ const pure = '^agent/core/';
 /** The folders of the agent that do I/O. Each may import those after it. */
 const floors = [
   'cli|rpc',
-  'changes',
+  'changes|migrations',
   'probe|inspect|guests|metrics|pacemaker',
   'rollout',
   'node',

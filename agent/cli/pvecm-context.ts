@@ -14,7 +14,7 @@ import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../node/this-node.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
-import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
+import { unusedDatabase } from '../migrations/move-database.ts';
 import type { NodeFinding } from '../core/health/node/fault.ts';
 import { healthProblemOf, type HealthProblem } from '../core/health/node/reported.ts';
 import { explainStoreFaults, type StoreFault } from '../core/health/node/store-fault.ts';
@@ -55,7 +55,7 @@ export interface NodeState {
   readonly findings: readonly NodeFinding[];
   /** The summary of `findings`. */
   readonly trouble: HealthProblem | null;
-  /** A second database of the tree (store/take-over.ts), or null. */
+  /** A second database of the tree (migrations/move-database.ts), or null. */
   readonly unusedDatabase: string | null;
   /** Why guests of this node have not started, or null. */
   readonly guestsWaiting: string | null;

@@ -1,7 +1,7 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
 import type { EngineStatus, MemberStatus, QDeviceContact } from '../core/engine/engine.ts';
 import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
-import { unusedWords } from '../pmxcfs/store/take-over.ts';
+import { unusedWords } from '../migrations/move-database.ts';
 import type { PlannedStep } from '../core/procedure.ts';
 import type { Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
 import { formatRingId } from '../core/totem/ids.ts';

@@ -54,7 +54,7 @@ import { eventLog } from '../../os/event-log.ts';
 import type { FileSystemControl } from '../../core/pmxcfs/control.ts';
 import { MountRefused, PmxcfsProcess } from '../../pmxcfs/pmxcfs-process.ts';
 import { StoreDamaged, StoreHeld } from '../../pmxcfs/store/store.ts';
-import { takeOverDatabase, unusedDatabase, unusedWords } from '../../pmxcfs/store/take-over.ts';
+import { takeOverDatabase, unusedDatabase, unusedWords } from '../../migrations/move-database.ts';
 import { whyForeign } from '../../os/check-owner.ts';
 import { DATABASE } from '../../pmxcfs/store/backups.ts';
 import { holdNothing, holdWithQuorum } from '../../guests/firewall/held-files.ts';

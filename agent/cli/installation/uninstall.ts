@@ -14,7 +14,7 @@ import { TASKS } from '../../os/task-files.ts';
 import { removeResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { removeMigrationRule } from '../../guests/vm/apparmor.ts';
 import { removeStartHook } from '../../guests/vm/start-hook.ts';
-import { removeFormer } from '../../pmxcfs/store/take-over.ts';
+import { removeFormer } from '../../migrations/move-database.ts';
 import { restoreSshFiles } from '../../node/ssh/own-ssh.ts';
 import { isPackaged } from '../../os/program.ts';
 import { whyForeign } from '../../os/check-owner.ts';

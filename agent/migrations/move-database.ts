@@ -4,12 +4,12 @@
  */
 import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeLayout } from '../../os/layout.ts';
-import { ownerOf } from '../../os/check-owner.ts';
-import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
-import { DATABASE } from './backups.ts';
-import { holderOf } from './store-check.ts';
-import { StoreHeld } from './store.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { ownerOf } from '../os/check-owner.ts';
+import { moveFile, syncDirectory, syncFile } from '../os/durable-file.ts';
+import { DATABASE } from '../pmxcfs/store/backups.ts';
+import { holderOf } from '../pmxcfs/store/store-check.ts';
+import { StoreHeld } from '../pmxcfs/store/store.ts';
 
 /** Exists in the new directory until the old one is cleared. */
 const CLEARING = 'taken-over.unfinished';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, describe, test } from 'node:test';
 import { Store, StoreHeld } from '../../../agent/pmxcfs/store/store.ts';
-import { takeOverDatabase, unusedDatabase } from '../../../agent/pmxcfs/store/take-over.ts';
+import { takeOverDatabase, unusedDatabase } from '../../../agent/migrations/move-database.ts';
 import { Tree } from '../../../agent/core/tree/tree.ts';
 import { changed } from './mount-store-changes.ts';
 
