@@ -22,7 +22,8 @@ const pure = '^agent/core/';
 /** The folders of the agent that do I/O. Each may import those after it. */
 const floors = [
   'cli|rpc',
-  'changes|migrations',
+  'migrations',
+  'changes',
   'probe|inspect|guests|metrics|pacemaker',
   'rollout',
   'node',

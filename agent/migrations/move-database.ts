@@ -4,6 +4,7 @@
  */
 import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Node } from '../node/node.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { ownerOf } from '../os/check-owner.ts';
 import { moveFile, syncDirectory, syncFile } from '../os/durable-file.ts';
@@ -13,6 +14,13 @@ import { StoreHeld } from '../pmxcfs/store/store.ts';
 
 /** Exists in the new directory until the old one is cleared. */
 const CLEARING = 'taken-over.unfinished';
+
+export function moveDatabase(layout: NodeLayout, log: Node['log']): void {
+  if (takeOverDatabase(layout.formerTreeState, layout.treeState))
+    log('notice', `the /etc/pve database was moved from ${layout.formerTreeState} to ${layout.treeState}`);
+  const unused = unusedDatabase(layout);
+  if (unused !== null) log('warning', unusedWords(unused));
+}
 
 /**
  * Moves the database, its log and its backups. True when there was something to move. A crash at any time leaves either

@@ -153,6 +153,15 @@ export async function overrideCorosyncUnit(): Promise<void> {
 /** The node has used Corosync as its engine, even if the agent's directory has been deleted since. */
 export const hasCorosyncOverride = (): boolean => existsSync(OVERRIDE);
 
+export const UNIT_FOLDER = '/etc/systemd/system';
+
+/** Stops a unit that the app has installed, and removes it. */
+export async function removeUnit(unit: string): Promise<void> {
+  if (!existsSync(join(UNIT_FOLDER, unit))) return;
+  await systemctl('disable', '--now', '--quiet', unit);
+  rmSync(join(UNIT_FOLDER, unit), { force: true });
+}
+
 /** Returns false when there was none. */
 export function removeCorosyncOverride(): boolean {
   if (!existsSync(OVERRIDE)) return false;

@@ -38,15 +38,17 @@ const marks = z.array(
   }),
 );
 
-const file = z.discriminatedUnion('version', [
-  z.object({ version: z.literal(1), hosts }).transform((old) => ({ version: VERSION, ...EMPTY, hosts: old.hosts })),
-  z.object({ version: z.literal(VERSION), hosts, marks, maintenance: z.record(z.string(), z.number()).default({}) }),
-]);
+export const hostsFile = z.object({
+  version: z.literal(VERSION),
+  hosts,
+  marks,
+  maintenance: z.record(z.string(), z.number()).default({}),
+});
 
 export const HOSTS: Store<Saved & { readonly version: number }> = {
   name: 'hosts.json',
   loss: 'Saved hosts, cluster labels or read-only modes may be missing.',
-  decode: decodeJson(file, VERSION),
+  decode: decodeJson(hostsFile, VERSION),
 };
 
 /** Returns the intact entries of the file. */

@@ -54,10 +54,8 @@ import { eventLog } from '../../os/event-log.ts';
 import type { FileSystemControl } from '../../core/pmxcfs/control.ts';
 import { MountRefused, PmxcfsProcess } from '../../pmxcfs/pmxcfs-process.ts';
 import { StoreDamaged, StoreHeld } from '../../pmxcfs/store/store.ts';
-import { takeOverDatabase, unusedDatabase, unusedWords } from '../../migrations/move-database.ts';
+import { migrateBeforeTree, migrateWithTree } from '../../migrations/list.ts';
 import { whyForeign } from '../../os/check-owner.ts';
-import { DATABASE } from '../../pmxcfs/store/backups.ts';
-import { holdNothing, holdWithQuorum } from '../../guests/firewall/held-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { nodeId, type NodeId } from '../../core/totem/ids.ts';
 import { announceToKeeper } from '../../pmxcfs/fuse/mount-keeper.ts';
@@ -190,11 +188,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
         holdWrites: () => serving?.pauseWrites(),
       });
     follower = following;
-    if (takeOverDatabase(layout.formerTreeState, layout.treeState))
-      log('notice', `the /etc/pve database was moved from ${layout.formerTreeState} to ${layout.treeState}`);
-    const unused = unusedDatabase(layout);
-    if (unused !== null) log('warning', unusedWords(unused));
-    if (!existsSync(join(layout.treeState, DATABASE))) holdNothing(layout);
+    migrateBeforeTree(layout, log);
     const meter = new LoadMeter(monotonicMs());
     const links = new LinkKeeper({
       read: () => engine?.readLinks() ?? null,
@@ -253,7 +247,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       () => openServices(layout, () => preferredEngine(layout)).start('guests'),
       log,
     );
-    holdWithQuorum(layout, { log, tree: ownTree(() => pmxcfs.calls) });
+    migrateWithTree(layout, { log, tree: ownTree(() => pmxcfs.calls) });
     if (following)
       probeDoor = openDoor({ self, files: nodeFiles(layout), answerCall: following.answerCall, ...checks });
     const endReading = clustered ? regularly(READ_EVERY_MS, () => links.look()) : null;

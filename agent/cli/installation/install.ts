@@ -14,18 +14,19 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { agentVersion, isPackaged, programFolder } from '../../os/program.ts';
-import { overrideCorosyncUnit, systemctl, underSystemd, hasCorosyncOverride } from '../../os/services.ts';
+import { overrideCorosyncUnit, systemctl, underSystemd, UNIT_FOLDER } from '../../os/services.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import { noteRestart } from '../../os/planned-restart.ts';
 import { connectSocket } from '../../os/socket-client.ts';
 import type { SupervisorControl } from '../../os/supervisor-control.ts';
-import { preferredEngine, hasEnginePreference, preferEngine } from '../../os/engine-preference.ts';
+import { preferredEngine } from '../../os/engine-preference.ts';
 import { eventLog } from '../../os/event-log.ts';
 import { whyForeign } from '../../os/check-owner.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { until } from '../../os/wait.ts';
 import { messageOf } from '../../core/result.ts';
 import { UNWATCHED } from '../../core/procedure.ts';
+import { migrateAtInstall } from '../../migrations/list.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';
 import { MountKeeper } from '../../pmxcfs/fuse/mount-keeper.ts';
 import { whyNoMount } from '../../pmxcfs/fuse/mountpoint.ts';
@@ -34,7 +35,6 @@ import { greet, startDetached } from './supervise.ts';
 import { platformNotes, thisPlatform } from './platform.ts';
 import { guardUpgrade, tellGuard } from './upgrade-guard.ts';
 
-export const UNIT_FOLDER = '/etc/systemd/system';
 const QDEVICE = 'ringmaster-witness.service';
 const PMXCFS = 'ringmaster-pmxcfs.service';
 const GUESTS = 'ringmaster-guests.service';
@@ -47,8 +47,6 @@ export const UNITS = [
   GUESTS,
   METRICS,
 ] as const;
-/** Earlier agents ran the bundled engine as a service of its own. */
-const FORMER_UNIT = 'ringmaster-engine.service';
 
 /** Gives the services the names that they have on Proxmox VE (build/units/generator.sh). */
 export const GENERATOR = '/etc/systemd/system-generators/ringmaster';
@@ -163,16 +161,11 @@ function linkAtomically(target: string, path: string): void {
 
 /** `before`: the version that is replaced; null when there is none. */
 async function runUnderSystemd(folder: string, layout: NodeLayout, before: string | null): Promise<number> {
-  // Earlier versions ran the engine as a service of its own. After an upgrade it still runs and uses the port that pmxcfs needs
-  // now. On a host that never had this service, systemctl fails, which is no error here.
-  await systemctl('stop', FORMER_UNIT).catch(() => undefined);
+  await migrateAtInstall(layout);
   if (!isPackaged()) {
-    await removeUnit(FORMER_UNIT);
     for (const unit of UNITS) replaceFile(join(UNIT_FOLDER, unit), readFileSync(join(folder, 'units', unit)));
     replaceFile(GENERATOR, readFileSync(join(folder, 'units', 'generator.sh')), 0o755);
   }
-  // The bundled engine could not rejoin a cluster that runs Corosync.
-  if (!hasEnginePreference(layout) && hasCorosyncOverride()) preferEngine(layout, 'corosync');
   if (preferredEngine(layout) === 'corosync') await overrideCorosyncUnit();
   await systemctl('daemon-reload');
   await systemctl('enable', '--quiet', ...UNITS);
@@ -208,13 +201,6 @@ async function replace<T>(layout: NodeLayout, restart: () => Promise<T>): Promis
   } finally {
     keeper?.close();
   }
-}
-
-/** Stops a unit that the app has installed, and removes it. */
-export async function removeUnit(unit: string): Promise<void> {
-  if (!existsSync(join(UNIT_FOLDER, unit))) return;
-  await systemctl('disable', '--now', '--quiet', unit);
-  rmSync(join(UNIT_FOLDER, unit), { force: true });
 }
 
 async function runSupervised(layout: NodeLayout): Promise<number> {

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { removeCorosyncOverride, systemctl, underSystemd } from '../../os/services.ts';
+import { removeUnit, removeCorosyncOverride, systemctl, underSystemd } from '../../os/services.ts';
 import { preferredEngine, hasEnginePreference } from '../../os/engine-preference.ts';
 import { qdeviceKeyFile } from '../../engine/qdevice/wire.ts';
 import { forgetCertificates } from '../../node/qdevice/certificates.ts';
@@ -19,7 +19,7 @@ import { restoreSshFiles } from '../../node/ssh/own-ssh.ts';
 import { isPackaged } from '../../os/program.ts';
 import { whyForeign } from '../../os/check-owner.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
-import { endSupervisor, GENERATOR, removeUnit, UNITS } from './install.ts';
+import { endSupervisor, GENERATOR, UNITS } from './install.ts';
 import { removeIfEmpty, removeInstalledFiles } from './installed-files.ts';
 import { greet } from './supervise.ts';
 import { REPAIRED_CONF_FILE } from '../../node/repaired-conf.ts';

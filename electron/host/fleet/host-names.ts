@@ -16,6 +16,6 @@ function isSame(one: string, other: string): boolean {
   return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
 }
 
-/** Former versions kept the address as the name of a host that the user had not named. */
+/** A name that only repeats the address would hide the node's own name. */
 export const withoutDefaultName = (entry: HostAddress): HostAddress =>
   entry.name === entry.address ? { ...entry, name: '' } : entry;

@@ -10,6 +10,7 @@ import { calls } from '../../../electron/host/calls/all-calls.ts';
 import { checkedApi, checkedArguments } from '../../../electron/host/calls/guarded-api.ts';
 import { Operations } from '../../../electron/host/operations.ts';
 import { EMPTY, loadSettings, saveSettings } from '../../../electron/host/settings.ts';
+import { settingsIn } from '../../../electron/host/settings-folder.ts';
 
 const host = { name: 'pve1', address: '10.0.0.1', port: 22, user: 'root', identityFile: null };
 
@@ -105,7 +106,9 @@ describe('the settings', () => {
     within((directory) => {
       const hosts = [{ id: 'a', host }];
       writeFileSync(join(directory, 'hosts.json'), JSON.stringify({ version: 1, hosts }));
+      assert.deepEqual(settingsIn(directory).warnings, []);
       assert.deepEqual(loadSettings(directory), { hosts, marks: [], maintenance: {} });
+      assert.deepEqual(readdirSync(directory), ['hosts.json']);
     });
   });
 });

@@ -8,7 +8,7 @@ import { after, describe, test } from 'node:test';
 import { Store, StoreHeld } from '../../../agent/pmxcfs/store/store.ts';
 import { takeOverDatabase, unusedDatabase } from '../../../agent/migrations/move-database.ts';
 import { Tree } from '../../../agent/core/tree/tree.ts';
-import { changed } from './mount-store-changes.ts';
+import { changed } from '../file-system/mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-take-over-'));
 after(() => rmSync(base, { recursive: true, force: true }));
