@@ -49,9 +49,7 @@ export function addApplyCommand(program: Command): void {
   const exitCodes = '0 kept or nothing to change, 1 rolled back, 2 refused, 3 unknown or not fully rolled back.';
   withLoginOptions(command, exitCodes).action((file: string, options: Choices & PlanOptions) =>
     runWithPlan(file, options, async (session, cluster, plan) => {
-      const refusal = (await session.isReadOnly(cluster))
-        ? `${cluster.name} is in read-only mode. Choose "Allow changes" on its page in the app.`
-        : whyNotConfirmed(plan, options);
+      const refusal = (await session.whyRefused('apply-conf', cluster)) ?? whyNotConfirmed(plan, options);
       if (refusal !== null) return refused(refusal);
       const signal = catchInterrupts('Interrupted. Rolling back; press Ctrl+C again to stop waiting.', BY_THEMSELVES);
       return applyPlan({ client: session, clusterId: cluster.id, signal, report: progress }, plan, options);

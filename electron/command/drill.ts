@@ -84,7 +84,8 @@ export function addDrillCommand(program: Command): void {
         await session.connect();
         const { cluster } = session.requireCluster();
         if (fault === null) return session.api.stopDrill(cluster.id).then(() => STOPPED);
-        if (await session.isReadOnly(cluster)) return refused(`${cluster.name} is in read-only mode.`);
+        const refusal = await session.whyRefused('drill', cluster);
+        if (refusal !== null) return refused(refusal);
         const interrupt = () => catchInterrupts('Interrupted. Stopping the drill.', 'The block ends by itself.');
         return runDrill(session, cluster, fault, options, interrupt);
       };

@@ -1,4 +1,6 @@
 /** Connects a command to its targets and to the other nodes of their clusters, within its time limit. */
+import type { Action } from '../../agent/core/guard/actions.ts';
+import { whyRefused } from '../../agent/core/guard/guard.ts';
 import { messageOf, ok } from '../../agent/core/result.ts';
 import { until } from '../../agent/os/wait.ts';
 import type { BackendApi, ClusterView, HostAddress, HostView, Snapshot } from '../host/api.ts';
@@ -140,9 +142,10 @@ export class Session implements Client {
     return host && findMember(snapshot, host)?.member.name;
   }
 
-  /** Call it before a change. The back end refuses one too, but only if it was given the saved addresses. */
-  isReadOnly(cluster: ClusterView): Promise<boolean> {
-    return isMarkedReadOnly(this, this.#settings, cluster);
+  /** Asks the guard before a change. The back end asks too, but knows the read-only mode only if it was given the saved addresses. */
+  async whyRefused(action: Action, cluster: ClusterView): Promise<string | null> {
+    const marks = { [cluster.id]: { readOnly: await isMarkedReadOnly(this, this.#settings, cluster) } };
+    return whyRefused({ ...this.snapshot(), marks }, { action, id: cluster.id })?.message ?? null;
   }
 
   get #leftMs(): number {

@@ -106,7 +106,8 @@ async function shutDown(session: Session, { json, killAfter, yes }: Options): Pr
   await session.connect();
   const { cluster, gaps } = session.requireCluster(true);
   gaps.forEach((gap) => progress(gap));
-  if (await session.isReadOnly(cluster)) return refused(`${cluster.name} is in read-only mode.`);
+  const refusal = await session.whyRefused('shut-down-cluster', cluster);
+  if (refusal !== null) return refused(refusal);
   const request = { killAfterS: killAfter ?? null };
   let operation: string;
   try {

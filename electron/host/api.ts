@@ -105,7 +105,7 @@ export interface Snapshot {
   readonly canRemember: boolean;
   /** The app stays in the tray when its window is closed. It is missing in a browser. */
   readonly staysInTray?: boolean;
-  /** The marks of marked clusters, by cluster id. */
+  /** The marks of marked clusters, and of hosts that are in none, by their ids. */
   readonly marks: Readonly<Record<string, ClusterMark>>;
   /** A notice for each damaged settings file, until it is dismissed. Missing when there is none. */
   readonly damagedSettings?: readonly string[];
@@ -163,7 +163,8 @@ export interface BackendApi
   /** Searches what was done to this cluster, or else to all clusters and hosts that can be reached. */
   tasks(query: TaskQuery, clusterId?: string): Promise<FoundTasks>;
 
-  markCluster(clusterId: string, mark: ClusterMark): Promise<void>;
+  /** `id` may be a host that is in no cluster. It has no color. */
+  markCluster(id: string, mark: ClusterMark): Promise<void>;
 }
 
 /** Calls from the back end to the page. */

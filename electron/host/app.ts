@@ -4,6 +4,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import type { FetchRuntime } from './agent/bootstrap.ts';
+import { whyRefused } from '../../agent/core/guard/guard.ts';
 import { worstFirst } from '../../agent/core/health/finding.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import { within } from '../../agent/os/wait.ts';
@@ -11,7 +12,7 @@ import type { Lab } from '../lab/lab.ts';
 import type { BackendApi, ClusterView, Snapshot } from './api.ts';
 import { author } from './author.ts';
 import type { CallContext } from './calls/call.ts';
-import { checkedApi, unguardedApi, withoutChanges } from './calls/guarded-api.ts';
+import { checkedApi, permittedApi, unguardedApi } from './calls/guarded-api.ts';
 import { OpenCaptures } from './captures/open-captures.ts';
 import { runChange, runReading } from './command-scope.ts';
 import { Consoles } from './consoles.ts';
@@ -274,10 +275,9 @@ export class HostApp {
   }
 
   #permittedApi(): BackendApi {
-    return withoutChanges(this.api, (id, endsWork) => {
-      const changed = [id, ...this.#operations.changedBy(id)];
-      return changed.map((one) => this.#fleet.refusal(one, endsWork)).find((reason) => reason !== null) ?? null;
-    });
+    return permittedApi(this.api, (attempt) =>
+      whyRefused({ ...this.snapshot(), onlyReads: this.#fleet.onlyReads }, attempt),
+    );
   }
 
   snapshot(): Snapshot {

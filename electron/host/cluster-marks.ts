@@ -24,11 +24,16 @@ function clusterOf({ hosts }: SavedMark, members: readonly Membership[]): string
   return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0] ?? null;
 }
 
-/** The marks by cluster id. */
+/** The marks by the id of their cluster. A host in no cluster has the read-only mode under its own id. */
 export function marksOf(marks: readonly SavedMark[], members: readonly Membership[]): Record<string, ClusterMark> {
   const found: Record<string, ClusterMark> = {};
   for (const mark of marks) {
     const id = clusterOf(mark, members);
+    // A host that has left its cluster loses the cluster's mark. One that has not been reached may still belong to it.
+    for (const host of members) {
+      const isAlone = host.clusterId === null && (host.report === null || id === null);
+      if (isAlone && mark.readOnly && mark.hosts.includes(host.id)) found[host.id] = { colour: null, readOnly: true };
+    }
     if (id === null) continue;
     const { colour, readOnly } = found[id] ?? UNMARKED;
     found[id] = { colour: colour ?? mark.colour, readOnly: readOnly || mark.readOnly };
@@ -64,15 +69,12 @@ export function withMark(
   return [...others, { hosts, colour, readOnly }];
 }
 
-/** Is this a cluster in read-only mode, one of its hosts, or a host that was added in that mode? */
-export function isReadOnly(marks: readonly SavedMark[], members: readonly Membership[], id: string): boolean {
-  const host = members.find((member) => member.id === id);
-  if (host?.clusterId === null) {
-    const own = marks.filter((mark) => mark.readOnly && mark.hosts.includes(id));
-    // A host that has left its cluster loses the cluster's mark.
-    return own.some((mark) => host.report === null || clusterOf(mark, members) === null);
-  }
-  return marksOf(marks, members)[host === undefined ? id : (host.clusterId ?? '')]?.readOnly === true;
+/** The marks after the user has set the mode of a host that is in no cluster. */
+export function withHostMode(marks: readonly SavedMark[], hostId: string, readOnly: boolean): SavedMark[] {
+  const others = marks
+    .map((mark) => ({ ...mark, hosts: mark.hosts.filter((id) => id !== hostId) }))
+    .filter(({ hosts }) => hosts.length > 0);
+  return readOnly ? [...others, { hosts: [hostId], colour: null, readOnly }] : others;
 }
 
 const sameItems = (a: readonly string[], b: readonly string[]): boolean =>

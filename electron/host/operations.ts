@@ -177,14 +177,6 @@ export class Operations {
     return [...this.#entries.values()].map(({ view }) => view);
   }
 
-  /** Ids of the hosts and clusters that an operation changes; empty when there is no such operation. */
-  changedBy(id: string): readonly string[] {
-    const entry = this.#entries.get(id);
-    return entry === undefined
-      ? []
-      : [...entry.holds, ...(entry.view.clusterId === null ? [] : [entry.view.clusterId])];
-  }
-
   /** The title of the running operation that changes this host, which may be out of its cluster for some seconds; null without one. */
   changing(hostId: string): string | null {
     const isAtWork = ({ kind, steps }: OperationView): boolean =>

@@ -32,7 +32,7 @@ export const addressCalls = {
   },
   changeAddresses: {
     input: z.tuple([id, request, answers]),
-    permission: 'changes',
+    permission: 'change-addresses',
     run: starts(byFeature('addressChange', (feature) => gated('start', feature.changeAddresses))),
   },
 } satisfies Partial<Calls>;

@@ -1,5 +1,7 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
+import type { Action } from '../../../agent/core/guard/actions.ts';
+import type { Attempt } from '../../../agent/core/guard/guard.ts';
 import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
 import { adviseOnReturn } from '../../../agent/core/health/faults/return-advice.ts';
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
@@ -44,14 +46,17 @@ export interface CallContext extends DriverContext {
 }
 
 /**
- * `always`: also in read-only mode. `changes`: only while the subject of its first argument may be changed, which is a cluster, a
- * host or an operation. `changes-both`: the same for its first two arguments, of which the second may be a list of hosts.
+ * A call that is `always` allowed changes no node. Any other is an action on the subject of its first argument, which the guard must
+ * allow (agent/core/guard). A function chooses the action by the arguments, and returns null when they change nothing.
  */
-export type Permission = 'always' | 'changes' | 'changes-both';
+export type Permission<Args extends readonly unknown[]> =
+  | 'always'
+  | Action
+  | ((...args: Args) => Omit<Attempt, 'id'> | null);
 
 interface Call<Args extends readonly unknown[], Value> {
   readonly input: z.ZodType<Args>;
-  readonly permission: Permission;
+  readonly permission: Permission<Args>;
   readonly run: (context: CallContext, ...args: Args) => Value | Promise<Value>;
 }
 

@@ -43,6 +43,14 @@ const liveRequest = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('rename-cluster'), to: clusterName }),
 ]);
 
+const LIVE_ACTIONS = {
+  'add-link': 'change-links',
+  'remove-link': 'change-links',
+  readdress: 'change-links',
+  'rename-node': 'rename-node',
+  'rename-cluster': 'rename-cluster',
+} as const;
+
 const applyRequest = z.object({
   text: confText,
   baseDigest: digest,
@@ -80,12 +88,12 @@ export const confCalls = {
   },
   applyConf: {
     input: z.tuple([id, applyRequest]),
-    permission: 'changes',
+    permission: 'apply-conf',
     run: starts(byDriver((driver) => gated('start', driver.applyConf))),
   },
   confirmConf: {
     input: z.tuple([id, z.array(z.string().max(400)).max(10_000).optional()]),
-    permission: 'changes',
+    permission: 'end-change',
     run: byDriver(({ confirmConf, type }) => async (context, clusterId, accepted) => {
       const { health, trial } = context.fleet.cluster(clusterId);
       const refusal = whyNotKept(compareChecks(trial?.before.passed ?? [], health.checks), accepted ?? []);
@@ -97,7 +105,7 @@ export const confCalls = {
   },
   revertConf: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'end-change',
     run: byDriver((driver) => driver.rollBackConf),
   },
   confHistory: {
@@ -107,7 +115,7 @@ export const confCalls = {
   },
   emergencyConf: {
     input: z.tuple([id, confText]),
-    permission: 'changes',
+    permission: 'repair',
     run: starts(byDriver((driver) => driver.emergencyConf ?? adviseRepair('force a corosync.conf'))),
   },
   planLiveChange: {
@@ -117,7 +125,7 @@ export const confCalls = {
   },
   changeLive: {
     input: z.tuple([id, liveRequest]),
-    permission: 'changes',
+    permission: (_clusterId, request) => ({ action: LIVE_ACTIONS[request.kind] }),
     run: starts(byFeature('liveChange', (feature) => gated('start', feature.changeLive))),
   },
   planMove: {
@@ -127,22 +135,22 @@ export const confCalls = {
   },
   moveEngine: {
     input: z.tuple([id, engine]),
-    permission: 'changes',
+    permission: 'move-engine',
     run: starts(byFeature('engine', (feature) => gated('start', feature.moveEngine))),
   },
   restartEngine: {
     input: z.tuple([id, nodeId]),
-    permission: 'changes',
+    permission: (_clusterId, restarted) => ({ action: 'restart-engine', nodeId: restarted }),
     run: starts(byFeature('engine', (feature) => feature.restartEngine)),
   },
   bringBack: {
     input: z.tuple([id, nodeId]),
-    permission: 'changes',
+    permission: 'repair',
     run: starts(byDriver((driver) => driver.bringBack ?? adviseRepair('bring back a node'))),
   },
   expectVotes: {
     input: z.tuple([id, z.number().int().min(1, 'Expected votes must be at least 1.').max(1_000_000)]),
-    permission: 'changes',
+    permission: 'repair',
     run: (context, hostId, votes) => {
       const { fleet } = context;
       const clusterId = fleet.hosts().find((host) => host.id === hostId)?.clusterId ?? null;

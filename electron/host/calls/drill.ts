@@ -15,7 +15,7 @@ export const drillCalls = {
   },
   startDrill: {
     input: z.tuple([id, drillRequestSchema, z.object({ clusterName: name, workloads: z.array(name).max(20_000) })]),
-    permission: 'changes',
+    permission: 'drill',
     run: (context, clusterId, request, consent) =>
       gated('start', () => context.drills.start(clusterId, request, consent))(context, clusterId),
   },
@@ -40,7 +40,7 @@ export const drillCalls = {
   },
   moveBackAfterDrill: {
     input: z.tuple([id, id]),
-    permission: 'changes',
+    permission: 'move-back',
     run: starts(({ drills }, clusterId, drillId) => drills.moveBack(clusterId, drillId)),
   },
 } satisfies Partial<Calls>;

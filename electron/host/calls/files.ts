@@ -49,7 +49,7 @@ export const fileCalls = {
   },
   writeFile: {
     input: z.tuple([id, changedPath, fileContents, seenFile]),
-    permission: 'changes',
+    permission: 'edit-files',
     run: (context, hostId, path, contents, seen) =>
       filesOn(context.fleet, hostId)
         .writeFile(path, contents, seen)
@@ -57,7 +57,7 @@ export const fileCalls = {
   },
   removeFile: {
     input: z.tuple([id, changedPath, seenFile]),
-    permission: 'changes',
+    permission: 'edit-files',
     run: (context, hostId, path, seen) =>
       filesOn(context.fleet, hostId)
         .removeFile(path, seen)
@@ -65,7 +65,7 @@ export const fileCalls = {
   },
   renameFile: {
     input: z.tuple([id, changedPath, changedPath]),
-    permission: 'changes',
+    permission: 'edit-files',
     run: (context, hostId, from, to) =>
       filesOn(context.fleet, hostId)
         .renameFile(from, to)
@@ -73,7 +73,7 @@ export const fileCalls = {
   },
   makeFolder: {
     input: z.tuple([id, changedPath]),
-    permission: 'changes',
+    permission: 'edit-files',
     run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).makeFolder(path),
   },
   fileHistory: {
@@ -98,7 +98,7 @@ export const fileCalls = {
   },
   dismissSetAside: {
     input: z.tuple([id, setAsideId]),
-    permission: 'changes',
+    permission: 'edit-files',
     run: ({ fleet }, clusterId, merge) => dismissSetAside(fleet, clusterId, merge),
   },
 } satisfies Partial<Calls>;

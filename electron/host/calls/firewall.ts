@@ -27,17 +27,17 @@ export const firewallCalls = {
         confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
       }),
     ]),
-    permission: 'changes',
+    permission: 'apply-firewall',
     run: starts(byFeature('firewall', (feature) => gated('start', feature.applyFirewall))),
   },
   confirmFirewall: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'end-change',
     run: byFeature('firewall', (feature) => gated('keep', feature.confirmFirewall)),
   },
   rollBackFirewall: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'end-change',
     run: byFeature('firewall', (feature) => feature.rollBackFirewall),
   },
   reaches: {

@@ -1,4 +1,5 @@
-/** The API as a page may use it: with valid arguments, and without changes to what is read-only. */
+/** The API as a page may use it: with valid arguments, and only for actions that the guard allows. */
+import type { Attempt, Refusal, RefusalCode } from '../../../agent/core/guard/guard.ts';
 import type { BackendApi } from '../api.ts';
 import { findSecrets, runChange, runReading } from '../command-scope.ts';
 import { calls } from './all-calls.ts';
@@ -7,7 +8,23 @@ import type { CallContext, Permission } from './call.ts';
 type Call = keyof BackendApi;
 const NAMES = Object.keys(calls) as Call[];
 
-const CHANGED_ARGUMENTS: Readonly<Record<Permission, number>> = { always: 0, changes: 1, 'changes-both': 2 };
+/** Returns null for a call that changes no node. */
+function findAttempt(name: Call, args: readonly unknown[]): Attempt | null {
+  // TypeScript cannot relate a call to its own arguments here.
+  const permission = calls[name].permission as Permission<readonly unknown[]>;
+  if (permission === 'always') return null;
+  const chosen = typeof permission === 'function' ? permission(...args) : { action: permission };
+  return chosen && { ...chosen, id: String(args[0]) };
+}
+
+class ActionRefused extends Error {
+  readonly code: RefusalCode;
+
+  constructor({ code, message }: Refusal) {
+    super(message);
+    this.code = code;
+  }
+}
 
 /** The handlers of all calls, without any guard. */
 export function unguardedApi(context: CallContext): BackendApi {
@@ -18,7 +35,7 @@ export function unguardedApi(context: CallContext): BackendApi {
     const call = async (...args: unknown[]): Promise<unknown> => {
       const scope = context.captures.scopeOf(name, args);
       const work = (): unknown => run(scope === null ? context : { ...context, ...scope }, ...args);
-      return calls[name].permission === 'always' ? runReading(work) : runChange({ secrets: findSecrets(args) }, work);
+      return findAttempt(name, args) === null ? runReading(work) : runChange({ secrets: findSecrets(args) }, work);
     };
     Object.assign(all, { [name]: call });
   }
@@ -38,25 +55,12 @@ export function checkedArguments(name: Call, given: unknown): readonly unknown[]
 /** The API with validated arguments. */
 export const checkedApi = (api: BackendApi): BackendApi => guarded(api, checkedArguments);
 
-/** These end work that has already begun, for example under an earlier release. */
-const ENDING_CALLS: ReadonlySet<Call> = new Set([
-  'confirmConf',
-  'revertConf',
-  'confirmFirewall',
-  'rollBackFirewall',
-  'abortRolling',
-] as const);
-
-/** The API without changes to what `refusal` gives a reason for. It is called with the id of a cluster, a host or an operation. */
-export const withoutChanges = (
-  api: BackendApi,
-  refusal: (id: string, endsWork: boolean) => string | null,
-): BackendApi =>
+/** The API without the actions that `whyRefused` gives a reason against. */
+export const permittedApi = (api: BackendApi, whyRefused: (attempt: Attempt) => Refusal | null): BackendApi =>
   guarded(api, (name, given) => {
-    for (const id of given.slice(0, CHANGED_ARGUMENTS[calls[name].permission]).flat()) {
-      const reason = refusal(String(id), ENDING_CALLS.has(name));
-      if (reason !== null) throw new Error(reason);
-    }
+    const attempt = findAttempt(name, given);
+    const refusal = attempt && whyRefused(attempt);
+    if (refusal !== null) throw new ActionRefused(refusal);
     return given;
   });
 

@@ -8,6 +8,7 @@ import type { DriverContext, Features, Method } from '../drivers/driver.ts';
 import { guestIn, labelOf, sshOfNode } from '../drivers/guest-operation.ts';
 import { guestDriverOf } from '../drivers/pick-driver.ts';
 import { publicKeys } from '../guests/public-keys.ts';
+import { findGuestAction } from '../../../agent/core/guard/actions.ts';
 import { starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret, terminalSize, TOO_LONG, word } from './schemas.ts';
 
@@ -143,7 +144,7 @@ export const guestCalls = {
   },
   changeBackupJob: {
     input: z.tuple([id, backupJobChange]),
-    permission: 'changes',
+    permission: 'edit-backup-jobs',
     run: byGuestFeature('backupJobs', (feature) => feature.changeBackupJob),
   },
   publicKeys: {
@@ -158,7 +159,7 @@ export const guestCalls = {
   },
   changeHostGuests: {
     input: z.tuple([id, z.object({ kind: z.enum(['start', 'shut-down', 'stop']), vmids })]),
-    permission: 'changes',
+    permission: (_hostId, { kind }) => ({ action: findGuestAction(kind) }),
     run: starts(changeHostGuests),
   },
   guestMaterial: {
@@ -168,7 +169,7 @@ export const guestCalls = {
   },
   changeGuests: {
     input: z.tuple([id, guestsRequest]),
-    permission: 'changes',
+    permission: (_place, { kind }) => ({ action: findGuestAction(kind) }),
     run: starts(byGuestFeature('guests', (feature) => feature.changeGuests)),
   },
   openGuestConsole: {
@@ -223,7 +224,7 @@ export const guestCalls = {
         content: z.enum(['import', 'iso', 'vztmpl']).optional(),
       }),
     ]),
-    permission: 'changes',
+    permission: 'write-storage',
     run: async (context, clusterId, node, image) => {
       const { fleet, uploads } = context;
       const { storages } = await featureAt(context, clusterId, 'guestEditing').guestMaterial(context, clusterId, node);

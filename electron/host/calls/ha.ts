@@ -57,32 +57,32 @@ export const haCalls = {
   },
   addToHa: {
     input: z.tuple([id, haRequest]),
-    permission: 'changes',
+    permission: 'set-up-ha',
     run: starts(byFeature('haSetup', (feature) => feature.addToHa)),
   },
   removeFromHa: {
     input: z.tuple([id, z.array(resourceName).min(1).max(100)]),
-    permission: 'changes',
+    permission: 'set-up-ha',
     run: starts(byFeature('haSetup', (feature) => feature.removeFromHa)),
   },
   setHaRule: {
     input: z.tuple([id, haRule, z.boolean()]),
-    permission: 'changes',
+    permission: 'set-up-ha',
     run: byFeature('haSetup', (feature) => feature.setHaRule),
   },
   clearHaError: {
     input: z.tuple([id, z.string().regex(/^\w[\w.@\\:-]{0,254}$/, 'is not a valid resource name')]),
-    permission: 'changes',
+    permission: 'clear-ha-error',
     run: byFeature('haControl', (feature) => feature.clearHaError),
   },
   pauseHa: {
     input: z.tuple([id, z.boolean()]),
-    permission: 'changes',
+    permission: (_clusterId, pauses) => ({ action: pauses ? 'disarm-ha' : 'arm-ha' }),
     run: byFeature('haControl', (feature) => feature.pauseHa),
   },
   recoverGuests: {
     input: z.tuple([id, nodeId, z.literal(true, 'Confirm that the node is powered off.')]),
-    permission: 'changes',
+    permission: 'recover-guests',
     run: starts(byDriver((driver) => driver.recoverGuests ?? hasNoFrozenGuests)),
   },
 } satisfies Partial<Calls>;

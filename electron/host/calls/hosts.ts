@@ -122,17 +122,17 @@ export const hostCalls = {
   },
   installAgent: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'install-agent',
     run: starts(installAgent),
   },
   uninstallAgent: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'uninstall-agent',
     run: starts(uninstallAgent),
   },
   upgradeAgents: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'upgrade-agents',
     run: starts(byFeature('agentUpgrade', (feature) => feature.upgradeAgents)),
   },
 } satisfies Partial<Calls>;

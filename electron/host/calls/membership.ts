@@ -67,7 +67,7 @@ const creationOn = ({ fleet }: DriverContext, hostId: string): Features['creatio
 export const membershipCalls = {
   createCluster: {
     input: z.tuple([id, createRequest]),
-    permission: 'changes',
+    permission: 'create-cluster',
     run: starts((context, hostId, ...args) => creationOn(context, hostId).createCluster(context, hostId, ...args)),
   },
   planCreation: {
@@ -82,7 +82,7 @@ export const membershipCalls = {
   },
   join: {
     input: z.tuple([id, hostIds, answers, joinAddresses]),
-    permission: 'changes-both',
+    permission: (_clusterId, hostIds) => ({ action: 'join', hostIds }),
     run: starts(unmixed(byFeature('join', (feature) => gated('start', feature.join)))),
   },
   planRemoval: {
@@ -92,7 +92,7 @@ export const membershipCalls = {
   },
   removeNodes: {
     input: z.tuple([id, nodeIds, z.boolean(), answers]),
-    permission: 'changes',
+    permission: 'remove-node',
     run: starts(byFeature('removal', (feature) => gated('start', feature.removeNodes, (ids) => ids))),
   },
   planSeparation: {
@@ -102,7 +102,7 @@ export const membershipCalls = {
   },
   separateNode: {
     input: z.tuple([id, nodeId, answers]),
-    permission: 'changes',
+    permission: (_clusterId, leaving) => ({ action: 'separate-node', nodeId: leaving }),
     run: starts(byFeature('separation', (feature) => gated('start', feature.separateNode, (leaving) => [leaving]))),
   },
   planRename: {
@@ -112,7 +112,7 @@ export const membershipCalls = {
   },
   renameNode: {
     input: z.tuple([id, nodeId, newName, answers]),
-    permission: 'changes',
+    permission: (_clusterId, renamed) => ({ action: 'rename-node', nodeId: renamed }),
     run: starts(byFeature('rename', (feature) => gated('start', feature.renameNode))),
   },
   leftovers: {
@@ -122,17 +122,17 @@ export const membershipCalls = {
   },
   cleanUp: {
     input: z.tuple([id, z.string().min(1).max(255), z.array(z.string().max(1000)).min(1).max(1000)]),
-    permission: 'changes',
+    permission: 'clean-up',
     run: starts(byFeature('leftovers', (feature) => gated('start', feature.cleanUp))),
   },
   standAlone: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'stand-alone',
     run: starts(standAlone),
   },
   dissolve: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'dissolve',
     run: starts(byFeature('dissolution', (feature) => gated('start', feature.dissolve))),
   },
   dependents: {
@@ -147,7 +147,7 @@ export const membershipCalls = {
   },
   addQDevice: {
     input: z.tuple([id, id, answers]),
-    permission: 'changes-both',
+    permission: (_clusterId, hostId) => ({ action: 'add-qdevice', hostIds: [hostId] }),
     run: starts(unmixed(byFeature('qdevice', (feature) => gated('start', feature.addQDevice)))),
   },
   planQDeviceRemoval: {
@@ -157,7 +157,7 @@ export const membershipCalls = {
   },
   removeQDevice: {
     input: z.tuple([id, answers]),
-    permission: 'changes',
+    permission: 'remove-qdevice',
     run: starts(byFeature('qdevice', (feature) => gated('start', feature.removeQDevice), 'qdeviceRemoval')),
   },
 } satisfies Partial<Calls>;
@@ -181,7 +181,7 @@ export const standbyCalls = {
   },
   setStandby: {
     input: z.tuple([id, nodeId, z.boolean()]),
-    permission: 'changes',
+    permission: (_clusterId, _nodeId, begins) => ({ action: begins ? 'begin-standby' : 'end-standby' }),
     run: async (context, clusterId, wanted, begins) => {
       const cluster = context.fleet.cluster(clusterId);
       const member = cluster.members.find((one) => one.nodeId === wanted);

@@ -60,7 +60,7 @@ export const bridgeCalls = {
   },
   createBridge: {
     input: z.tuple([id, request]),
-    permission: 'changes',
+    permission: 'create-bridge',
     run: starts(byFeature('bridges', (feature) => gated('start', feature.createBridge))),
   },
 } satisfies Partial<Calls>;

@@ -45,5 +45,5 @@ function markOff(context: CallContext, clusterId: string, wanted: number, isMark
 export const offNodeCalls = {
   markOff: { input: z.tuple([id, nodeId, z.boolean()]), permission: 'always', run: markOff },
   planWake: { input: z.tuple([id, nodeId]), permission: 'always', run: planWake },
-  wakeNode: { input: z.tuple([id, nodeId]), permission: 'changes', run: starts(wakeNode) },
+  wakeNode: { input: z.tuple([id, nodeId]), permission: 'wake-node', run: starts(wakeNode) },
 } satisfies Partial<Calls>;

@@ -44,7 +44,7 @@ export const repairCalls = {
   },
   repair: {
     input: z.tuple([id, request, approval]),
-    permission: 'changes',
+    permission: 'repair',
     run: starts(startRepair),
   },
   checkAgain: {

@@ -12,22 +12,22 @@ export const rollingCalls = {
   },
   beginRolling: {
     input: z.tuple([id, requestSchema]),
-    permission: 'changes',
+    permission: 'begin-rolling',
     run: ({ rolling }, clusterId, request) => rolling.of(clusterId).begin(clusterId, request),
   },
   resumeRolling: {
     input: z.tuple([id, resumptionSchema]),
-    permission: 'changes',
+    permission: 'continue-rolling',
     run: ({ rolling }, clusterId, asked) => rolling.of(clusterId).resume(clusterId, asked),
   },
   abortRolling: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'end-change',
     run: ({ rolling }, clusterId) => rolling.of(clusterId).abort(clusterId),
   },
   repairAfterRolling: {
     input: z.tuple([id, z.string().max(300)]),
-    permission: 'changes',
+    permission: 'continue-rolling',
     run: ({ rolling }, clusterId, key) => rolling.repair(clusterId, key),
   },
 } satisfies Partial<Calls>;

@@ -52,7 +52,7 @@ export const operationCalls = {
   },
   retry: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'retry',
     run: async ({ fleet, operations }, operation) => {
       const view = operations.views().find((known) => known.id === operation);
       if (view?.canRetry === true && view.clusterId !== null && GATED_KINDS.has(view.kind)) {

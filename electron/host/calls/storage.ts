@@ -41,12 +41,14 @@ export const storageCalls = {
   },
   proveShared: {
     input: z.tuple([id, presentName, storage]),
-    permission: 'changes',
+    permission: 'write-storage',
     run: byFeature('storageEditing', (feature) => feature.proveShared),
   },
   changeStorage: {
     input: z.tuple([id, presentName, request]),
-    permission: 'changes',
+    permission: (_clusterId, _node, { kind }) => ({
+      action: kind === 'download' || kind === 'download-url' ? 'write-storage' : 'edit-storage',
+    }),
     run: starts(byFeature('storageEditing', (feature) => feature.changeStorage)),
   },
 } satisfies Partial<Calls>;

@@ -39,7 +39,7 @@ export const updateCalls = {
   },
   refreshPackageLists: {
     input: z.tuple([id]),
-    permission: 'changes',
+    permission: 'refresh-packages',
     run: (context, hostId) => ask(context, hostId, REFRESH_SCRIPT, readRefresh, REFRESH_MS),
   },
   updateOutput: {

@@ -15,8 +15,9 @@ import type {
 } from '../api.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
 import { TraySetting } from '../settings.ts';
-import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { ClusterIds } from './cluster-ids.ts';
+import { followed, marksOf, withHostMode, withMark } from '../cluster-marks.ts';
+import { whyRefused } from '../../../agent/core/guard/guard.ts';
 import { isOld } from './cluster-view.ts';
 import { emptyClusters, wasRemoved, type Clusters } from './clusters.ts';
 import { DemoRuns, isOfDemo, type DemoOptions } from './demo-runs.ts';
@@ -193,7 +194,7 @@ export class Fleet {
     for (const host of this.#hosts.values()) host.refresh();
   }
 
-  /** How this app treats the clusters, by cluster id. */
+  /** How this app treats the clusters, and the hosts that are in none, by their ids. */
   marks(): Record<string, ClusterMark> {
     const hosts = this.hosts();
     const marks = this.#options.visit ? this.#settings.marks : followed(this.#settings.marks, hosts);
@@ -203,9 +204,14 @@ export class Fleet {
     return marksOf(marks, hosts);
   }
 
-  mark(clusterId: string, mark: ClusterMark): void {
-    const marks = withMark(this.#settings.marks, this.hosts(), this.cluster(clusterId).id, mark);
-    if (isOfDemo(clusterId)) this.#settings.marks = marks;
+  /** `id` is a cluster, or a host that is in none. */
+  mark(id: string, mark: ClusterMark): void {
+    const hosts = this.hosts();
+    const isStandalone = hosts.some((host) => host.id === id && host.clusterId === null);
+    const marks = isStandalone
+      ? withHostMode(this.#settings.marks, id, mark.readOnly)
+      : withMark(this.#settings.marks, hosts, this.cluster(id).id, mark);
+    if (isOfDemo(id)) this.#settings.marks = marks;
     else this.#settings.save(this.#listed(), { marks });
     this.#changed();
   }
@@ -220,18 +226,16 @@ export class Fleet {
     this.#changed();
   }
 
-  /** Why a cluster, or the cluster of a host, may not be changed from this app; null when it may. `endsWork`: as a rollback does. */
+  get onlyReads(): boolean {
+    return (this.#options.visit?.purpose ?? 'change') !== 'change';
+  }
+
+  /** Asks the guard for work that no call has started. `id` is a cluster or a host. `endsWork`: as a rollback does. */
   refusal(id: string, endsWork = false): string | null {
-    if ((this.#options.visit?.purpose ?? 'change') !== 'change') return 'This command changes nothing.';
     const hosts = this.hosts();
-    const clusterId = hosts.find((host) => host.id === id)?.clusterId ?? id;
-    const cluster = this.clusters().find((known) => known.id === clusterId);
-    if (!endsWork && cluster?.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
-    if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
-    if (hosts.some((host) => host.id === id && host.report !== null && host.clusterId === null))
-      return 'This host was added in read-only mode. To make changes, remove it under Hosts and add it again.';
-    const name = cluster?.name ?? "This host's cluster";
-    return `${name} is in read-only mode in this app. To make changes, choose "Allow changes" at the top of the cluster page.`;
+    const marks = marksOf(this.#settings.marks, hosts);
+    const state = { hosts, marks, clusters: this.clusters(), operations: [], onlyReads: this.onlyReads };
+    return whyRefused(state, { action: endsWork ? 'end-change' : 'background-write', id })?.message ?? null;
   }
 
   readonly links = (): RemoteHost[] => [...this.#hosts.values()];

@@ -1,11 +1,11 @@
 /** The colour and the read-only mode of clusters. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { BackendApi } from '../../../electron/host/api.ts';
-import { followed, isReadOnly, marksOf, withMark } from '../../../electron/host/cluster-marks.ts';
-import { withoutChanges } from '../../../electron/host/calls/guarded-api.ts';
+import { followed, marksOf, withHostMode, withMark } from '../../../electron/host/cluster-marks.ts';
 
 const host = (id: string, clusterId: string | null, report: unknown = {}) => ({ id, clusterId, report });
+const isReadOnly = (marks: Parameters<typeof marksOf>[0], hosts: ReturnType<typeof host>[], id: string): boolean =>
+  marksOf(marks, hosts)[hosts.find((own) => own.id === id)?.clusterId ?? id]?.readOnly === true;
 const PRODUCTION = { colour: 'red', readOnly: true } as const;
 
 describe('the mark of a cluster', () => {
@@ -41,30 +41,15 @@ describe('the mark of a cluster', () => {
     for (const id of ['b', 'prod']) assert.ok(isReadOnly(added, [host('a', 'prod'), host('b', 'prod')], id));
   });
 
+  test('of a standalone host ends for that host alone, and can be set again', () => {
+    const free = [host('a', null), host('b', null)];
+    const both = withHostMode(withHostMode([], 'a', true), 'b', true);
+    assert.deepEqual(Object.keys(marksOf(both, free)), ['a', 'b']);
+    assert.deepEqual(Object.keys(marksOf(withHostMode(both, 'a', false), free)), ['b']);
+    assert.deepEqual(withHostMode(marks, 'a', false), [{ ...PRODUCTION, hosts: ['b'] }]);
+  });
+
   test('ends when the user takes it away', () => {
     assert.deepEqual(withMark(marks, [host('a', 'prod')], 'prod', { colour: null, readOnly: false }), []);
   });
-});
-
-test('read-only mode refuses a change of the cluster or of one of its hosts, and nothing else', async () => {
-  const called: string[] = [];
-  const api = new Proxy({}, { get: (_, name) => async () => called.push(String(name)) }) as BackendApi;
-  const guarded = withoutChanges(api, (id) => (id === 'prod' || id === 'pve1' ? 'It is read-only.' : null));
-  await assert.rejects(guarded.dissolve('prod'), /^Error: It is read-only\.$/);
-  await assert.rejects(guarded.installAgent('pve1'), /read-only/);
-  await assert.rejects(guarded.join('test', ['spare1', 'pve1']), /read-only/);
-  await guarded.dissolve('test');
-  await guarded.openConf('prod');
-  assert.deepEqual(called, ['dissolve', 'openConf']);
-});
-
-test('a cluster with Corosync 2 refuses every change, but a trial or an update that is open can still be ended', async () => {
-  const called: string[] = [];
-  const api = new Proxy({}, { get: (_, name) => async () => called.push(String(name)) }) as BackendApi;
-  const guarded = withoutChanges(api, (_id, endsWork) => (endsWork ? null : 'It runs Corosync 2.'));
-  await assert.rejects(guarded.setStandby('old', 1, true), /Corosync 2/);
-  await assert.rejects(guarded.expectVotes('old1', 1), /Corosync 2/);
-  await assert.rejects(guarded.removeNodes('old', [1], false), /Corosync 2/);
-  await guarded.revertConf('old');
-  assert.deepEqual(called, ['revertConf']);
 });
