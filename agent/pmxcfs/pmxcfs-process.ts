@@ -319,6 +319,7 @@ export class PmxcfsProcess {
       synced,
       ...(stores !== null && { stores }),
       ...(emptied !== null && { emptied }),
+      ...(this.#service.isPreferred && { isPreferred: true }),
       ...(this.#backupFailure !== null && { backupFailure: this.#backupFailure }),
       version,
       entries: tree.entries,

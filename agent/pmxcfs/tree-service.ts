@@ -94,6 +94,7 @@ export class TreeService {
   #lastId = 0;
   #group: Group | null = null;
   #ring: RingId | null = null;
+  #preferredRing: RingId | null = null;
   /** The ring in which the engine was told last that this node's tree is in sync. */
   #syncedRing: RingId | null = null;
   #jobs: StoreJob[] = [];
@@ -215,6 +216,7 @@ export class TreeService {
 
   /** Lets this copy win the next merge. Resolves when that is stored. */
   async preferCopy(choice: number): Promise<void> {
+    const ring = this.#ring;
     const result = await new Promise<Result<null, Errno> | null>((resolve) => {
       if (this.#diskFault !== null) return resolve(null);
       this.#lastId += 1;
@@ -222,6 +224,13 @@ export class TreeService {
       this.#step({ kind: 'prefer', id: this.#lastId, choice });
     });
     if (result?.ok !== true) throw new Error(`EIO: ${this.#diskFault}`);
+    this.#preferredRing = ring;
+    this.#options.events.status(this.status());
+  }
+
+  /** In a later membership, the absent nodes may have learned the choice, and then it no longer decides against them. */
+  get isPreferred(): boolean {
+    return this.#ring !== null && this.#preferredRing !== null && sameRing(this.#ring, this.#preferredRing);
   }
 
   /**

@@ -60,6 +60,7 @@ const dialogs = useDialogs();
     />
     <RemoveNodeDialog
       v-else-if="dialogs.current.kind === 'remove-node'"
+      :along-with="dialogs.current.alongWith"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

@@ -13,7 +13,8 @@ import { goTo, route } from '../shared/routing/route.ts';
 import { useDialogs } from '../shared/stores/dialogs.ts';
 import { useFleet } from '../shared/stores/fleet.ts';
 import { useHealth } from '../features/health/store.ts';
-import { isRepairedByOffer, offerRepair } from '../shared/stores/repair-offer.ts';
+import { isRepairedByOffer } from '../shared/stores/repair-buttons.ts';
+import { offerRepair, readPageState } from '../shared/stores/repair-offer.ts';
 import { whatIf } from '../features/topology/what-if.ts';
 import Button from '../shared/ui/Button.vue';
 import { clockTime } from '../shared/words/time.ts';
@@ -127,7 +128,7 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
 
 /** The repair may begin with another fault than the worst one. If the alarm did not name that fault, its button would seem unrelated. */
 function describeRepaired(cluster: ClusterView): string[] {
-  const repaired = health.problems.find(({ finding }) => isRepairedByOffer(cluster, finding));
+  const repaired = health.problems.find(({ finding }) => isRepairedByOffer(readPageState(), cluster, finding));
   if (repaired === undefined || repaired === health.problems[0]) return [];
   return repaired.findings.some(showsInAlarm) ? [] : [repaired.brief];
 }

@@ -17,9 +17,15 @@ export type Action =
   | { readonly kind: 'install-agent' | 'recover-guests'; readonly nodeId: number; readonly name: string }
   /** `canRejoin`: Repair can add the node again instead. */
   | { readonly kind: 'separate-node'; readonly nodeId: number; readonly name: string; readonly canRejoin: boolean }
+  | { readonly kind: 'remove-nodes'; readonly nodes: readonly { readonly nodeId: number; readonly name: string }[] }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
   | { readonly kind: 'add-link' | 'add-qdevice' | 'edit-conf' | 'open-timeline' };
+
+/** Work that needs someone at the machines. The text of the remedy asks for it. */
+export type ManualTask =
+  | { readonly kind: 'power-on'; readonly nodes: readonly string[] }
+  | { readonly kind: 'fix-network' };
 
 /** One command of a fix. It runs as root. */
 export interface FixStep {
@@ -39,6 +45,7 @@ export interface Remedy {
   /** The procedure for an administrator who cannot use Repair, in whole sentences. */
   readonly byHand?: string;
   readonly action?: Action;
+  readonly task?: ManualTask;
   /** A shell command for the node, which is safe to run at any time. */
   readonly command?: string;
   /** In order. The finding, Repair, `pvecm doctor` and a capture all show exactly these. */
@@ -266,6 +273,8 @@ export function finding<Id extends string = FindingId>(
 /** The cause and its details, without the harm. */
 export const listCauseSentences = ({ cause, causeDetail, detail, lead }: Finding): string[] =>
   [...new Set([cause ?? lead, causeDetail ?? detail ?? ''])].filter(Boolean);
+
+export const askForNetwork = (text: string): Remedy => ({ text, task: { kind: 'fix-network' } });
 
 export const withFate = (ids: readonly string[], fate: Fate, nodes?: readonly string[]): WorkloadFate[] =>
   ids.map((id) => ({ id, fate, ...(nodes && { nodes }) }));

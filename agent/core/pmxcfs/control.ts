@@ -46,6 +46,8 @@ export interface FileSystemStatus {
   readonly stores?: StoreHealth;
   /** Set while the tree has lost its files (emptied-watch.ts). Nothing on the node may follow the tree meanwhile. */
   readonly emptied?: EmptiedTree;
+  /** The administrator has chosen this copy for the next merge, and the membership has not changed since. */
+  readonly isPreferred?: true;
   /** Why the last backup of the database failed. */
   readonly backupFailure?: string;
   /** The position in the replicated history. */

@@ -89,6 +89,7 @@ function toFinding(same: readonly RepairCause[], effects: readonly Finding[], fo
     ...(advice.length === 0 && { fix: 'repair' }),
     remedy: {
       text: [...(links.length > 0 ? forecast : []), ...advice].join(' '),
+      ...(links.length > 0 && { task: { kind: 'fix-network' } }),
       ...(steps.length > 0 && { steps, isManual: true }),
     },
   });
@@ -102,7 +103,7 @@ function listCauses({ causes }: RepairPlan, findings: readonly Finding[], contes
     const effects = findings.filter((found) => causeOf(found) === same);
     const found = toFinding(same, effects, listForecasts(causes));
     // Once the other side is held, the network must be fixed, because nothing else lets that side rejoin.
-    return contest?.isProtected ? found : deferAdvice(found, contest);
+    return contest?.waiting !== undefined ? found : deferAdvice(found, contest);
   });
 }
 

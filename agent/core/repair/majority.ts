@@ -10,6 +10,7 @@ import { shortName } from '../health/observation/configured-cluster.ts';
 import { hostnameOf } from '../health/observation/observation.ts';
 import { isMajority } from '../quorum/majority.ts';
 import { WHO_WINS_LATER } from '../quorum/tree-votes.ts';
+import { toSentence } from '../typography.ts';
 import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import {
@@ -237,7 +238,9 @@ function describeMissing(
   const start =
     contest === undefined
       ? `Start ${listed(nodes)}, and make sure that the app can log in.`
-      : `Leave ${listed(nodes)} off until you have chosen the side to keep. Then ${describeSafeOrder(contest)}.`;
+      : contest.waiting === undefined
+        ? `Leave ${listed(nodes)} off until you have chosen the side to keep. Then ${describeSafeOrder(contest)}.`
+        : toSentence(describeSafeOrder({ ...contest, others: nodes }));
   const votes = counted(
     missing.reduce((sum, { entry }) => sum + entry.votes, 0),
     'vote',

@@ -225,6 +225,8 @@ export interface Protection {
   readonly held: readonly string[];
   /** The administrator has to run commands on these. */
   readonly manualNodes: readonly string[];
+  /** The kept side has a forced quorum, and all other nodes are unreachable. They are most likely off. */
+  readonly isAlone?: true;
   /** The later steps of this plan let the held nodes rejoin. */
   readonly rejoins: boolean;
 }

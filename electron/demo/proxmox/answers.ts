@@ -95,6 +95,7 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     digest: digest(diskConf),
     staged: server.stagedConf,
     hold: server.hold,
+    'kept-ring': server.keptRing,
     key: key === null ? NO_KEY : `${digest(key)}256\n`,
     'key-file': key && `256 ${Math.floor((bootMs ?? 0) / 1000)}\n${digest(key)}`,
     trial: formatTrial(server),

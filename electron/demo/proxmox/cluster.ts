@@ -56,6 +56,7 @@ export class SimulatedCluster {
     Object.assign(server, {
       bootMs: null,
       block: null,
+      keptRing: null,
       runningConf: null,
       expectedVotes: null,
       isWatchdogArmed: false,

@@ -188,6 +188,7 @@ const CHANGES: readonly Rule[] = [
     /^echo (.*) > \S+ringmaster-hold /m,
     ({ server }, kept = '') => void Object.assign(server, { hold: kept, isWatchdogArmed: false }),
   ],
+  [/^\(echo (\S+) > \S+ringmaster-kept\)/m, ({ server }, ring = '') => void (server.keptRing = ring)],
   [/ringmaster-hold\.lifted[^]*-ge (\d+) \] && exit 0/, liftHold],
   [/^\(rm -f \S+ringmaster-hold /m, ({ server }) => void (server.hold = null)],
   [/^read -r other$|^sqlite3 db 'SELECT version/m, () => ''],

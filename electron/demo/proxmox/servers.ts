@@ -48,6 +48,8 @@ export interface Server {
   expectedVotes: number | null;
   /** The contents of the hold file. */
   hold: string | null;
+  /** The ring for which a repair has let its data take precedence. */
+  keptRing: string | null;
   lastQuorateMs: number;
   isWatchdogArmed: boolean;
   /** The times at which its watchdog has reset it. */
@@ -106,6 +108,7 @@ export function createServers(nowMs: number): Server[] {
       stagedConf: null,
       expectedVotes: null,
       hold: null,
+      keptRing: null,
       lastQuorateMs: nowMs,
       isWatchdogArmed: false,
       resetsMs: [],

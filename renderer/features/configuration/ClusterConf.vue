@@ -11,7 +11,8 @@ import EarlierDraft from '../../shared/drafts/EarlierDraft.vue';
 import UndoButton from '../../shared/drafts/UndoButton.vue';
 import { goTo, onAsked, route } from '../../shared/routing/route.ts';
 import { onOfferedConf } from '../../shared/routing/set-aside-link.ts';
-import { canRepair, offerRepair, openRepair } from '../../shared/stores/repair-offer.ts';
+import { canRepair } from '../../shared/stores/repair-buttons.ts';
+import { offerRepair, openRepair, readPageState } from '../../shared/stores/repair-offer.ts';
 import Badge from '../../shared/ui/Badge.vue';
 import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
@@ -71,7 +72,7 @@ const readOnly = computed(() => cluster.writability === 'read-only');
 const repair = computed(() => offerRepair(cluster));
 /** An edit of an outdated file would undo somebody else's change. */
 const stuckRepair = computed(() =>
-  changed.value && view.value?.isOvertaken === false && canRepair(cluster)
+  changed.value && view.value?.isOvertaken === false && canRepair(readPageState(), cluster)
     ? { text: 'Install the edit…', run: () => openRepair(cluster.id, { text: raised.value.text }) }
     : repair.value,
 );

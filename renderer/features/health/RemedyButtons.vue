@@ -1,22 +1,22 @@
 <script setup lang="ts">
 import { LoaderCircle } from '@lucide/vue';
 import { computed } from 'vue';
-import { findingKey, withEffects, type Action, type Finding } from '../../../agent/core/health/finding.ts';
-import { listAcknowledgements } from '../../../agent/core/health/past-events.ts';
+import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { listNotes, needsDiagnosis } from '../../../agent/core/repair/diagnosis.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { newLink } from '../addresses/choices.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { reviewSetAside } from '../../shared/routing/set-aside-link.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { installAgent } from '../../shared/stores/install-agent.ts';
-import { canRepair, canRunSteps, offerRepair, openRepair } from '../../shared/stores/repair-offer.ts';
+import { canRunSteps } from '../../shared/stores/repair-buttons.ts';
+import { openRepair, readPageState, toRepairButton } from '../../shared/stores/repair-offer.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import Button from '../../shared/ui/Button.vue';
 import CommandBox from './CommandBox.vue';
 import FixCommands from './FixCommands.vue';
+import { listRemedyButtons, type Effect } from './remedy-buttons.ts';
 
 /** The buttons and the commands of a remedy, where it has them and the cluster can use them. */
 const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
@@ -24,70 +24,61 @@ const fleet = useFleet();
 const dialogs = useDialogs();
 const toasts = useToasts();
 
-interface Offer {
-  readonly text: string;
-  readonly changes: boolean;
-  readonly testId?: string;
-  run(): unknown;
-}
-
-/** A deletion is usually intended, so the planner undoes it only on request. */
-function offerRejoin(name: string): Offer | null {
-  const run = () => openRepair(cluster.id, { fixes: { [findingKey(finding)]: true } });
-  return canRepair(cluster) ? { text: `Add ${name} again…`, changes: false, run } : null;
-}
-
-function offerFor(action: Action): Offer | null {
-  const { capabilities, id: clusterId } = cluster;
-  const editConf = {
-    text: 'Edit corosync.conf',
-    changes: false,
-    run: () => goTo({ screen: 'configuration', rest: '' }),
-  };
-  switch (action.kind) {
+function run(effect: Effect): unknown {
+  const { id: clusterId, members } = cluster;
+  switch (effect.kind) {
+    case 'repair':
+      return toRepairButton(cluster, effect.offer).run();
+    case 'rejoin':
+      return openRepair(clusterId, effect.request);
     case 'install-agent': {
-      const host = fleet.host(cluster.members.find(({ nodeId }) => nodeId === action.nodeId)?.hostId ?? null);
-      return host && { text: 'Install the agent', changes: true, run: () => installAgent(host) };
+      const host = fleet.host(members.find(({ nodeId }) => nodeId === effect.nodeId)?.hostId ?? null);
+      return host && installAgent(host);
     }
-    case 'recover-guests': {
-      const ask = { kind: 'recover', nodeId: action.nodeId, name: action.name, alarm: finding.message } as const;
-      return { text: 'Recover guests…', changes: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
-    }
-    case 'separate-node': {
-      const run = () => dialogs.open({ kind: 'separate-node', clusterId, nodeId: action.nodeId, name: action.name });
-      return { text: `Separate ${action.name}…`, changes: true, run };
+    case 'recover-guests':
+      return dialogs.open({ kind: 'ha', clusterId, ask: { ...effect, kind: 'recover', alarm: finding.message } });
+    case 'separate-node':
+      return dialogs.open({ kind: 'separate-node', clusterId, nodeId: effect.nodeId, name: effect.name });
+    case 'remove-nodes': {
+      const [nodeId = 0, ...alongWith] = effect.nodes.map((node) => node.nodeId);
+      return dialogs.open({ kind: 'remove-node', clusterId, nodeId, alongWith });
     }
     case 'add-link':
-      if (newLink(cluster) === null) return null;
-      if (!capabilities.changeLive) return editConf;
-      return {
-        text: 'Add a link…',
-        changes: true,
-        run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
-      };
+      return dialogs.open({ kind: 'addresses', clusterId, link: null });
     case 'add-qdevice':
-      if (!capabilities.changeQDevice) return null;
-      return { text: 'Add a QDevice…', changes: true, run: () => dialogs.open({ kind: 'add-qdevice', clusterId }) };
+      return dialogs.open({ kind: 'add-qdevice', clusterId });
     case 'review-set-aside':
-      return { text: 'Review files…', changes: false, run: () => reviewSetAside(action.id) };
+      return reviewSetAside(effect.id);
     case 'edit-conf':
-      return editConf;
+      return goTo({ screen: 'configuration', rest: '' });
     case 'open-timeline':
-      return { text: 'Open Timeline', changes: false, run: () => goTo({ screen: 'timeline', rest: '' }) };
+      return goTo({ screen: 'timeline', rest: '' });
+    case 'acknowledge':
+      return toasts.attempt('Could not acknowledge the warning', () => backend.acknowledge(clusterId, effect.events));
+    case 'lab-start':
+      return toasts.attempt('Could not start the node', () => backend.labStart(effect.machine));
+    case 'lab-heal':
+      return toasts.attempt('Could not restore the network', () => backend.labHeal());
   }
 }
 
-function offerAcknowledge(): Offer | null {
-  const events = listAcknowledgements(finding);
-  if (events.length === 0 || !cluster.capabilities.isLive) return null;
-  const run = () => toasts.attempt('Could not acknowledge the warning', () => backend.acknowledge(cluster.id, events));
-  return { text: 'Acknowledge', changes: false, testId: 'acknowledge', run };
-}
+const TEST_IDS: Partial<Record<Effect['kind'], string>> = {
+  repair: 'repair',
+  acknowledge: 'acknowledge',
+  'remove-nodes': 'remedy-remove',
+  'lab-start': 'remedy-task',
+  'lab-heal': 'remedy-task',
+};
 
-const runsSteps = computed(() => canRunSteps(cluster, finding));
-const repair = computed(() => offerRepair(cluster, finding));
+const offers = computed(() =>
+  listRemedyButtons(readPageState(), cluster, finding).map((button) =>
+    button.does.kind === 'repair' ? { ...button, text: toRepairButton(cluster, button.does.offer).text } : button,
+  ),
+);
+const runsSteps = computed(() => canRunSteps(readPageState(), cluster, finding));
+const hasRepair = computed(() => offers.value.some(({ does }) => does.kind === 'repair'));
 const notes = computed(() => listNotes(cluster.diagnosis?.notes ?? [], finding));
-const awaitsDiagnosis = computed(() => repair.value === null && withEffects(finding).some(needsDiagnosis));
+const awaitsDiagnosis = computed(() => !hasRepair.value && withEffects(finding).some(needsDiagnosis));
 const isExamining = computed(() => awaitsDiagnosis.value && cluster.diagnosis?.isPending === true);
 const failure = computed(() => (awaitsDiagnosis.value ? (cluster.diagnosis?.error ?? null) : null));
 const commands = computed(() => [
@@ -96,22 +87,16 @@ const commands = computed(() => [
   ),
   ...notes.value.flatMap((note) => note.commands),
 ]);
-const offers = computed((): Offer[] => {
-  const action = finding.remedy?.action;
-  return [
-    repair.value && { ...repair.value, changes: false, testId: 'repair' },
-    action === undefined ? null : offerFor(action),
-    action?.kind === 'separate-node' && action.canRejoin ? offerRejoin(action.name) : null,
-    offerAcknowledge(),
-  ].flatMap((offer) => (offer === null || (offer.changes && !cluster.capabilities.isLive) ? [] : offer));
-});
+/** These buttons are only an alternative to the manual work, or do it in a lab. */
+const BESIDE_TASK: readonly Effect['kind'][] = ['remove-nodes', 'lab-start', 'lab-heal'];
+const hasFix = computed(() => offers.value.some(({ does }) => !BESIDE_TASK.includes(does.kind)));
 /** Where the administrator must act, a check tells whether that has worked. */
 const isManual = computed(
   () =>
     commands.value.length + notes.value.length > 0 ||
     finding.remedy?.command !== undefined ||
     failure.value !== null ||
-    (offers.value.length === 0 && finding.remedy !== null && finding.severity !== 'info' && !isExamining.value),
+    (!hasFix.value && finding.remedy !== null && finding.severity !== 'info' && !isExamining.value),
 );
 /** Where the app cannot add a QDevice, the native command takes the place of the button. */
 const command = computed(() => {
@@ -155,8 +140,8 @@ const mayChange = computed(
       :key="offer.text"
       size="s"
       :disabled="offer.changes && !mayChange"
-      :data-testid="offer.testId ?? 'remedy'"
-      @click="offer.run()"
+      :data-testid="TEST_IDS[offer.does.kind] ?? 'remedy'"
+      @click="run(offer.does)"
     >
       {{ offer.text }}
     </Button>

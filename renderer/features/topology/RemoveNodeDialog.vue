@@ -18,7 +18,11 @@ import RemovalVotes from './RemovalVotes.vue';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { lastSpread } from '../guests/request.ts';
 
-const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
+const {
+  alongWith = [],
+  clusterId,
+  nodeId,
+} = defineProps<{ clusterId: string; nodeId: number; alongWith?: readonly number[] | undefined }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
@@ -35,7 +39,7 @@ const otherOffline = computed(() =>
     ? (cluster.value?.members.filter((other) => other.state === 'absent' && other.nodeId !== nodeId) ?? [])
     : [],
 );
-const alsoRemoved = ref<number[]>([]);
+const alsoRemoved = ref([...alongWith]);
 const others = computed(() => otherOffline.value.filter((other) => alsoRemoved.value.includes(other.nodeId)));
 const nodeIds = computed(() => [nodeId, ...others.value.map((other) => other.nodeId)]);
 const names = computed(() => listed([name.value, ...others.value.map((other) => other.name)]));

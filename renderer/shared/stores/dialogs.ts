@@ -76,7 +76,12 @@ export type AddressSubject =
 type OpenDialog =
   | { readonly kind: 'change-address'; readonly clusterId: string; readonly subject: AddressSubject }
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
-  | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
+  | {
+      readonly kind: 'remove-node';
+      readonly clusterId: string;
+      readonly nodeId: number;
+      readonly alongWith?: readonly number[];
+    }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number; readonly name?: string }
   | { readonly kind: 'capture' }
   | {

@@ -8,7 +8,7 @@ import { NODE_STATES } from '../cluster/node-state.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { describeDeadPorts, findCuttingPorts } from '../faults/dead-ports.ts';
-import type { Evidence, Finding } from '../finding.ts';
+import { askForNetwork, type Evidence, type Finding } from '../finding.ts';
 import { explainSplit } from '../link-causes/explain-link.ts';
 import { answerFor, type Probe } from './answers.ts';
 
@@ -73,9 +73,10 @@ function explainCut(facts: Facts, names: readonly string[]): Partial<Occurrence>
   const diagnosis = explainSplit(facts, names);
   if (ports.length > 0) {
     const dead = describeDeadPorts(facts.cluster, ports);
-    return { fix: 'diagnosis', ...dead, cause: dead.detail, ...diagnosis };
+    return { fix: 'diagnosis', ...dead, remedy: askForNetwork(dead.remedy), cause: dead.detail, ...diagnosis };
   }
-  return { fix: 'diagnosis', remedy: 'Check the cables, switches and firewalls between the nodes.', ...diagnosis };
+  const remedy = askForNetwork('Check the cables, switches and firewalls between the nodes.');
+  return { fix: 'diagnosis', remedy, ...diagnosis };
 }
 
 function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence> {
@@ -85,7 +86,12 @@ function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence
   const text = group.every(({ isOn }) => isOn)
     ? `Check ${logs} for the reason, and then start the cluster services there.`
     : `Check that ${hosts} powered on, and check ${logs}.`;
-  return { remedy: { text, ...(isAgentCluster(facts) && { command: 'pvecm explain' }) } };
+  const off = group.filter((node) => node.isOn !== true && !isPlanned(node) && node.status.state !== 'unknown');
+  const ofOff = {
+    task: { kind: 'power-on', nodes: namesOf(off) },
+    action: { kind: 'remove-nodes', nodes: off.map(({ name, nodeId }) => ({ name, nodeId })) },
+  } as const;
+  return { remedy: { text, ...(off.length > 0 && ofOff), ...(isAgentCluster(facts) && { command: 'pvecm explain' }) } };
 }
 
 /** All nodes in `group` have the same state. */

@@ -5,7 +5,7 @@ import type { ClusterFacts } from '../cluster/facts.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';
-import { NO_NODE_LEFT } from '../faults/proxmox-ha.ts';
+import { adviseOnNoNodeLeft, NO_NODE_LEFT } from '../faults/proxmox-ha.ts';
 import { withFate, type Finding } from '../finding.ts';
 import { formatTargets } from '../forecast/effects.ts';
 import { forecastLoss } from '../forecast/forecast.ts';
@@ -112,14 +112,14 @@ function reportLack({ lack, node }: Stranded, all: readonly Stranded[]): Finding
   });
 }
 
-function reportLostQuorum(subjects: readonly string[]): Finding {
+function reportLostQuorum(subjects: readonly string[], facts: ClusterFacts): Finding {
   return reportFault(NO_NODE_LEFT, {
     message: `${listSome(subjects)} cannot fail over.`,
     detail: 'The remaining nodes would have no quorum.',
     summary: `No failover for ${listSome(subjects)}`,
     subjects,
     workloads: withFate(subjects, 'unprotected'),
-    remedy: { text: 'Bring the other nodes online, or add a node or a QDevice.', needsAbsentNodes: true },
+    remedy: adviseOnNoNodeLeft(facts),
   });
 }
 
@@ -197,7 +197,7 @@ export function checkRecovery(cluster: PacemakerCluster, facts: ClusterFacts): (
     ...[...Map.groupBy(stranded, ({ lack, node }) => `${node} ${lack.reason}`).values()].flatMap((same) =>
       same.slice(0, 1).map((first) => reportLack(first, same)),
     ),
-    ...(withoutQuorum.size === 0 ? [] : [reportLostQuorum([...withoutQuorum])]),
+    ...(withoutQuorum.size === 0 ? [] : [reportLostQuorum([...withoutQuorum], facts)]),
     ...mergeResults([...answers.values()].flatMap((answer) => answer ?? [])),
   ];
 }

@@ -14,7 +14,7 @@ import type { GuestPrediction } from '../forecast/proxmox.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { retryGuests, restoreConfiguration } from '../faults/proxmox-ha-fixes.ts';
-import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
+import { adviseOnNoNodeLeft, GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
 import { adviseOnMaintenance, allowRecovery, type GroupRemedy } from '../faults/proxmox-recovery-fixes.ts';
 import { withFate, type CheckId, type Fate, type Finding, type Remedy } from '../finding.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
@@ -275,7 +275,7 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, pred
     const remedy =
       quorate && maintained !== undefined
         ? `End the maintenance mode of another node: "ha-manager crm-command node-maintenance disable ${maintained.name}".`
-        : bringBack('Bring the other nodes online, or add a node or a QDevice.');
+        : adviseOnNoNodeLeft(facts.cluster);
     return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }
   const { fate, hindered = [], isAtRisk = false, obstacle, reason = '', to } = recovery;

@@ -11,7 +11,7 @@ import { answerFor, type Probe } from './answers.ts';
 import { probePartial } from './partial-quorum.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
-import { withFate, type Finding, type Remedy } from '../finding.ts';
+import { askForNetwork, withFate, type Finding, type Remedy } from '../finding.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 
 const SYMPTOM = { check: 'quorum', needs: ['engine'], isInHeadline: true } as const;
@@ -103,7 +103,7 @@ function adviseOnQuorum(facts: Facts): Remedy {
     };
   if (nodes.some(({ status }) => status.state === 'cut-off'))
     return {
-      text: 'Restore the connection between the nodes.',
+      ...askForNetwork('Restore the connection between the nodes.'),
       doNot:
         'Do not force quorum while nodes are running in another partition, because both sides could then run the same workloads.',
     };
@@ -113,6 +113,7 @@ function adviseOnQuorum(facts: Facts): Remedy {
     text: canReturn
       ? 'Bring the other nodes back into the cluster.'
       : `Bring ${listed(off)} back, or force quorum if you are sure that ${off.length === 1 ? 'it is' : 'they are'} powered off.`,
+    ...(off.length > 0 && { task: { kind: 'power-on', nodes: off } }),
     byHand: `If you are sure that the other nodes are powered off, you can restore quorum with "${hasFiles ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`,
   };
 }
@@ -164,12 +165,13 @@ function adviseOnReset(facts: Facts): Remedy {
   const off = listMaybeOff(facts);
   if (off.length === 0)
     return {
-      text: 'Restoring the connection to the other nodes in time averts the reset.',
+      ...askForNetwork('Restoring the connection to the other nodes in time averts the reset.'),
       doNot: 'Do not force quorum on a node that is cut off: the other nodes may then start the same workloads.',
     };
   const they = off.length === 1 ? 'it is' : 'they are';
   return {
     text: `Only quorum averts the reset. Bring ${listed(off)} back in time, or force quorum if you are sure that ${they} powered off.`,
+    task: { kind: 'power-on', nodes: off },
     doNot: `Do not force quorum if ${listed(off)} may still be running: both sides could then run the same workloads.`,
   };
 }

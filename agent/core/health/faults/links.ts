@@ -22,7 +22,7 @@ import type { BrokenLink, Facts, HostFacts } from '../cluster/facts.ts';
 import { portStateOf } from '../cluster/port-state.ts';
 import { flappingLinks } from '../cluster/flaps.ts';
 import { manyRetransmits } from '../cluster/retransmits.ts';
-import type { Remedy } from '../finding.ts';
+import { askForNetwork, type Remedy } from '../finding.ts';
 import { describeDeadPorts, findCuttingPorts, listDeadPorts } from './dead-ports.ts';
 import type { Occurrence, Fault } from './fault.ts';
 
@@ -129,12 +129,13 @@ function findLinksDown(facts: Facts): Occurrence[] {
         })),
       ].slice(0, MAX_EVIDENCE),
       // Only another link that works proves that both nodes run and have the same key.
-      remedy:
+      remedy: askForNetwork(
         isLast && evidence.length === 0
           ? 'No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure.'
           : isLocated
             ? remedy
             : `Check the network that link ${link} uses between these nodes.`,
+      ),
       ...explainLink(facts, link),
     };
   });

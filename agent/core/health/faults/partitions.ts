@@ -9,7 +9,7 @@ import type { Partition } from '../cluster/partitions.ts';
 import { corosyncMajorOf, managerOfHost, hasAgent } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
 import { confOf } from './on-demand.ts';
-import { toReturnRemedy } from './return-advice.ts';
+import { needsRepair, toReturnRemedy } from './return-advice.ts';
 import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
 
 /** Each partition knows the names of its own members. */
@@ -180,7 +180,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
         return {
           message: `Quorum is forced on ${listed(namesIn(partition))}: the expected votes were lowered from ${all} to ${expected}.`,
           summary: 'Forced quorum',
-          fix: contest === undefined || contest.manager === 'plain' ? 'remedy' : 'repair',
+          fix: contest !== undefined && needsRepair(contest) ? 'repair' : 'remedy',
           remedy:
             contest === undefined
               ? 'These nodes are a majority, so the others can return at any time. The expected votes then rise again.'

@@ -1,8 +1,10 @@
 /** The faults for which the HA of Proxmox VE does not run or recover a guest. checks/proxmox-ha.ts reports those without a `find`. */
+import type { ClusterFacts } from '../cluster/facts.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { haOf, isHaDisarmed } from '../cluster/proxmox-ha.ts';
 import { isBooting } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
+import type { Remedy } from '../finding.ts';
 import { runsDaemon } from '../observation/host-state.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { startWatchdogMux } from './proxmox-ha-fixes.ts';
@@ -110,6 +112,12 @@ export const NO_NODE_LEFT: Fault = {
     'The failure of a node with HA guests or resources would leave no quorum, or no node that can take them.',
   fixSummary: 'Bring the other nodes online or end their maintenance mode, or add a node or a QDevice.',
 };
+
+export function adviseOnNoNodeLeft({ nodes }: ClusterFacts): Remedy {
+  if (nodes.some(({ state }) => state === 'absent'))
+    return { text: 'Bring the other nodes online, or add a node or a QDevice.', needsAbsentNodes: true };
+  return { text: nodes.length === 1 ? 'Add a node.' : 'Add a node or a QDevice.' };
+}
 
 const NO_WATCHDOG_MUX: Fault = {
   ...GAP,

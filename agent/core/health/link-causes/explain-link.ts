@@ -1,7 +1,7 @@
 /** Gives the finding of a broken link or a node that is cut off the cause and the commands that Repair shows, once a health check has read the networks. Pure. */
 import type { Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
-import type { Evidence, Port, Remedy } from '../finding.ts';
+import { askForNetwork, type Evidence, type Port, type Remedy } from '../finding.ts';
 import { addressesOf, clusterConfOf, runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { CHECKS, GUESSES } from './checks.ts';
@@ -46,7 +46,7 @@ function explain(causes: readonly LinkCause[]): Explanation | null {
   );
   const text = [...new Set(causes.map(({ advice, title }) => `${title}. ${advice}`))].join(' ');
   const ports = causes.flatMap(({ link, nodes }) => nodes.map((node) => ({ node, link })));
-  return { evidence, ports, remedy: { text, ...(steps.length > 0 && { steps, isManual: true }) } };
+  return { evidence, ports, remedy: { ...askForNetwork(text), ...(steps.length > 0 && { steps, isManual: true }) } };
 }
 
 /** Null without a known cause. */

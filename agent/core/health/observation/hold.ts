@@ -19,4 +19,10 @@ export const readHold = (text: string): Hold => ({
     .slice(0, MAX_NAMES),
 });
 
+/**
+ * The counterpart on the kept side, for nodes that are off and so cannot be held. A repair writes the ring ID there when it has raised the
+ * data above theirs. In a later membership these nodes may have had the raised data too, so the file counts only for that ring.
+ */
+export const KEPT_FILE = '/run/ringmaster-kept';
+
 export const HELD = 'this node is held out of the cluster after a split brain';

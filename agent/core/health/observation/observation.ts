@@ -194,6 +194,7 @@ export interface AgentFacts {
     /** Why this node has stopped writing, where `stores` does not tell. */
     readonly ownProblem?: StoreProblem;
     readonly emptied?: EmptiedTree;
+    readonly isPreferred?: true;
   } | null;
   /** Missing where sbd is not armed. */
   readonly armedWatchdog?: ArmedWatchdog;
@@ -314,6 +315,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly addressChange?: Fact<AddressChange>;
   /** Missing in the reports of older agents, and in older recordings. */
   readonly hold?: Fact<Hold>;
+  /** The ring ID in KEPT_FILE. Missing in older recordings. */
+  readonly keptRing?: Fact<string>;
   /** The state of our agent's installation, read through a shell. Missing in older recordings. */
   readonly installation?: Fact<Installation>;
   /** Only a partial capture has this. Most of its other facts were not collected. */

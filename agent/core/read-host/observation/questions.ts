@@ -2,7 +2,7 @@
 import { BUILDS_SHELL } from '../../updates/corosync-builds.ts';
 import { GUEST_SUPPORT_SHELL } from '../../guests/reports/guest-support.ts';
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
-import { HOLD_FILE } from '../../health/observation/hold.ts';
+import { HOLD_FILE, KEPT_FILE } from '../../health/observation/hold.ts';
 import { hasAgent } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
@@ -156,6 +156,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
   { name: 'key', command: KEY_DIGEST, after: ['files'] },
   { name: 'hold', command: readFile(HOLD_FILE), after: ['files'] },
+  { name: 'kept-ring', command: readFile(KEPT_FILE), after: ['files'] },
   { name: 'trial', command: TRIAL, after: ['files'] },
   // A new corosync.conf may come with new addresses, and without a new ring.
   { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring', 'files'], everyS: 30 },

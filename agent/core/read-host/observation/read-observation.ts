@@ -130,6 +130,7 @@ export function readObservation(
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
     hold: read.fact('hold', readHold),
+    ...(answers.has('kept-ring') && { keptRing: read.fact('kept-ring', (text) => text.trim()) }),
     cabling: read.fact('cabling', readCabling),
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),

@@ -15,6 +15,7 @@ import {
   usesBundledEngine,
   usesPacemaker,
 } from '../../health/observation/host-state.ts';
+import { KEPT_FILE } from '../../health/observation/hold.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../tool-output/sections.ts';
@@ -39,6 +40,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
   ],
   files: [
     '/etc/corosync/*',
+    KEPT_FILE,
     `${TRIAL_DIRECTORY}/*`,
     CONFIGURATION_FILE,
     '/etc/hostname',

@@ -1,5 +1,6 @@
 /** The commands for the nodes of a split brain that the app cannot reach. They are short, because they are typed at a console. */
 import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
 import { PVE_DATABASE } from '../../tool-output/pve-database.ts';
 import { quote } from '../../shell-word.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -39,12 +40,18 @@ export function describeManualHold(
   if (names.length === 0) return [];
   const advice = `The app cannot log in there. On each of these nodes that is running, run these commands as root before you fix the network. They save its data, keep it from rejoining, and reset it, which stops all its workloads without a shutdown. Leave a node that is off as it is until the network works. Then start one at a time, and check that it has joined before you start the next.`;
   return [
-    toCause(names, `Hold ${listed(names)} by hand`, advice, listed(names), [
-      formatBackup(context),
-      formatHoldFile('', kept),
-      ...(context.evidence.dialect === 'bundled' ? [] : [WRITE_DROP_IN]),
-      'sync && systemctl reboot --force',
-    ]),
+    toCause(
+      names,
+      `If ${listed(names)} ${isOrAre(names)} still running, hold ${names.length === 1 ? 'it' : 'them'} by hand`,
+      advice,
+      listed(names),
+      [
+        formatBackup(context),
+        formatHoldFile('', kept),
+        ...(context.evidence.dialect === 'bundled' ? [] : [WRITE_DROP_IN]),
+        'sync && systemctl reboot --force',
+      ],
+    ),
   ];
 }
 

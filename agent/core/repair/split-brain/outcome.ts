@@ -19,8 +19,10 @@ export function findUnprotected({ manualNodes, held }: Protection, now: Assessme
   return [...nodes, ...twice.map(({ message }) => message)];
 }
 
-export function describeProtection({ manualNodes, held, kept }: Protection): string {
+export function describeProtection({ isAlone, manualNodes, held, kept }: Protection): string {
   const holds = held.length === 0 ? '' : ` ${listed(held)} ${isOrAre(held)} held out of the cluster.`;
+  if (isAlone)
+    return `The data of ${listed(kept)} is protected. If ${listed(manualNodes)} ${isOrAre(manualNodes)} still running, run the commands of the plan there before you fix the network. The Health panel shows the next step.`;
   if (manualNodes.length > 0)
     return `The repair has done its part to keep ${listed(kept)}.${holds} If ${listed(manualNodes)} ${isOrAre(manualNodes)} running, the split brain is not safe until you have run the commands of the plan there.`;
   return `The data of ${listed(kept)} is kept.${holds} The Health panel shows the network fault, and then offers to let ${held.length === 1 ? 'it' : 'them'} rejoin.`;

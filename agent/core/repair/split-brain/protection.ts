@@ -5,8 +5,10 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import type { RankedPartition } from '../../health/cluster/partitions.ts';
+import { KEPT_FILE } from '../../health/observation/hold.ts';
 import { hasSystemd, runsDaemon } from '../../health/observation/host-state.ts';
 import { quote } from '../../shell-word.ts';
+import { formatRingId } from '../../totem/ids.ts';
 import type { CommandContext } from '../command-context.ts';
 import { formatCommand } from '../commands.ts';
 import type { ClusterEvidence } from '../evidence.ts';
@@ -105,6 +107,13 @@ function findRaise({ evidence: { kind }, members }: Situation, hasUnseen: boolea
   return latest + (hasUnseen ? UNSEEN_LEAD.other : 1);
 }
 
+/** Nodes that are off cannot report a hold, so the kept node records that its data wins. Our agent reports that by itself. */
+function formatKeptMark({ node }: Member, kept: Side, { evidence, unseen }: Situation): string[] {
+  const ring = engineOf(node)?.ringId;
+  if (!ring || kept.state !== 'forced' || evidence.kind === 'agent' || unseen.length === 0) return [];
+  return [`echo ${formatRingId(ring)} > ${quote(node.root + KEPT_FILE)}`];
+}
+
 function listSteps(kept: Side, discarded: readonly Member[], raiseTo: number | null, situation: Situation): Step[] {
   const { backupDirectory, evidence } = situation;
   const holder = findHolder(kept);
@@ -122,6 +131,7 @@ function listSteps(kept: Side, discarded: readonly Member[], raiseTo: number | n
       formatCommand({ kind: 'back-up' }, node, situation),
       ...(count === null ? [] : [formatCommand({ kind: 'prefer-data', count }, node, situation)]),
       ...(raisesCib ? [formatCibRaise(count)] : []),
+      ...(count === null ? [] : formatKeptMark(member, kept, situation)),
       ...(isHeld(member) ? [formatLift(node, situation)] : []),
     ];
     const command = `trap '' HUP PIPE\n${commands.map((part) => `(${part})`).join(' &&\n')}`;
@@ -226,13 +236,20 @@ export function planProtection(situation: Situation): ProtectionPlan | null {
   const keptNames = listed(namesOfSide(kept));
   const lostNames = listed(others.flatMap(namesOfSide));
   const discards = kind === 'plain' ? '' : `, and discard the changes of ${lostNames}. They remain in the backup`;
+  const isAlone = kept.state === 'forced' && discarded.length === 0;
   const manual = [
     ...describeManualHold(unheld, keptNodes, situation),
     ...(holder === undefined ? describeManualPreference(keptNodes, target, situation) : []),
     ...describeDlm(discarded.filter(runsDlm)),
   ];
   return {
-    protection: { kept: namesOfSide(kept), held, manualNodes: manual.flatMap(({ nodes }) => nodes), rejoins: false },
+    protection: {
+      kept: namesOfSide(kept),
+      held,
+      manualNodes: manual.flatMap(({ nodes }) => nodes),
+      ...(isAlone && { isAlone }),
+      rejoins: false,
+    },
     keepData: describeSides(sides, kept),
     steps: listSteps(kept, discarded, raiseTo, situation),
     discarded,

@@ -62,7 +62,7 @@ export function findPossibleSplit(
   hasMissingNodes: boolean,
   isSplit: boolean,
 ): NonNullable<RepairPlan['possibleSplit']> | null {
-  const { isProtected, kind } = assessment.facts.cluster.contest ?? {};
-  if (kind === 'forced-quorum' && isProtected !== true && (hasMissingNodes || isSplit)) return 'forced';
+  const { kind, waiting } = assessment.facts.cluster.contest ?? {};
+  if (kind === 'forced-quorum' && waiting === undefined && (hasMissingNodes || isSplit)) return 'forced';
   return hasMissingNodes ? 'unseen' : null;
 }
