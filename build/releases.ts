@@ -9,4 +9,5 @@ export const RELEASES = [
   '50290cc0cf8d43c9f60799ccb6529fb838de9174',
   'ca6ff8d6a530e506c0d3cea56d52b93d9f280daf',
   'abdae310275eacf5070dc76e189a24c744776db1',
+  'd9689c5d71e6d433ba0f6bde5e1e5453c141ade8',
 ] as const;

@@ -1,4 +1,5 @@
 /** Probes the first two checks for health/change-gate.ts from one node, without SSH and in a limited time. */
+import { VersionMismatch } from '../core/agent-version.ts';
 import { listedNodes } from '../core/engine/settings.ts';
 import { nameOfMember, type EngineStatus } from '../core/engine/engine.ts';
 import { reportProbed, whyChangeRefused, type ChangeStage } from '../core/health/change-gate.ts';
@@ -7,6 +8,7 @@ import type { Node } from '../node/node.ts';
 import { engineStatus } from '../node/wait-for.ts';
 import { withinOr } from '../os/wait.ts';
 import { askAll, proofOf, proofWithoutKey } from '../rollout/news/exchange.ts';
+import { keepOnline, listOtherAgents } from '../rollout/other-agents.ts';
 import { isOpen } from '../core/rollout/record.ts';
 import { allFacts, lastRollout } from '../rollout/store.ts';
 import { HEALTH, type HealthAnswer } from './edit-conf/health/local-health.ts';
@@ -23,6 +25,18 @@ export async function checkLocalFileSystem(node: Node): Promise<void> {
   if ((await withinOr(status, LOCAL_ANSWER_MS, 'late')) !== 'late') return;
   const faults = [describeSilentNode(node, node.hostname)];
   throwIfRefused(whyChangeRefused({ quoratePartitions: [], faults }, 'start'));
+}
+
+/** Rejects while an online node has the agent of another release. */
+export async function checkVersions(node: Node): Promise<void> {
+  // The change has its own refusal for a /etc/pve that does not answer.
+  const listed = await withinOr(
+    listOtherAgents(node.tree).catch(() => []),
+    LOCAL_ANSWER_MS,
+    [],
+  );
+  const others = listed.length === 0 ? [] : keepOnline(listed, (await engineStatus(node))?.members ?? []);
+  if (others.length > 0) throw new VersionMismatch(others);
 }
 
 /** Rejects when the cluster cannot carry a change. Only a `start` writes to /etc/pve for that. */

@@ -10,7 +10,7 @@ import type { TaskBegun } from '../node/task-log/record-task.ts';
 import { waitAtMost } from '../node/wait-for.ts';
 import { UNWATCHED } from '../core/procedure.ts';
 import { asNextRollout, withClusterLock, type Waiting } from '../rollout/wait-turn.ts';
-import { checkGate, checkLocalFileSystem } from './check-gate.ts';
+import { checkGate, checkLocalFileSystem, checkVersions } from './check-gate.ts';
 import type { HaRuleRequest } from './ha/ha-requests.ts';
 
 export interface Effect {
@@ -26,15 +26,18 @@ export interface Effect {
   readonly turn?: 'rollout' | 'cluster' | 'node';
   /** It is refused on a cluster that cannot carry a change (health/change-gate.ts). */
   readonly gate?: ChangeStage;
+  /** It also runs beside agents of another release, because it upgrades them, ends a change, or concerns only this node. */
+  readonly allowsMixed?: true;
 }
 
 export const READS = { task: 'none' } as const satisfies Effect;
 export const RECORDS_ITSELF = { task: 'own' } as const satisfies Effect;
+export const ALWAYS_RUNS = { task: 'own', allowsMixed: true } as const satisfies Effect;
 
 /** `what` names the work to others who wait for it. */
 export async function withEffect<T>(
   node: Node,
-  { gate, task, turn }: Effect,
+  { allowsMixed, gate, task, turn }: Effect,
   asked: Waiting & { readonly what: string; readonly author?: string },
   work: () => Promise<T>,
 ): Promise<T> {
@@ -43,6 +46,8 @@ export async function withEffect<T>(
   // A node that was removed must be able to leave.
   const isGated = gate !== undefined && node.leftCluster() === null;
   if (isGated) await checkLocalFileSystem(node);
+  const isChange = task !== 'none' || gate === 'plan';
+  if (isChange && allowsMixed !== true && turn !== 'node' && gate !== 'keep') await checkVersions(node);
   const checked = isGated ? () => checkGate(node, gate).then(work) : work;
   const recorded = typeof task === 'string' ? checked : () => node.tasks.record(task, UNWATCHED, checked);
   if (turn === undefined) return recorded();

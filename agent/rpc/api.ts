@@ -2,6 +2,7 @@
  * The calls between the desktop and an agent. They travel as birpc messages over the standard input and output of
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
+import type { VersionGap } from '../core/agent-version.ts';
 import type { Hold } from '../core/health/observation/hold.ts';
 import type { JoinTicket } from '../core/changes/join/ticket.ts';
 import type { ApplyHealth } from '../core/health/baseline/compare.ts';
@@ -94,22 +95,18 @@ export type { QDevicePlan } from '../changes/qdevice/set-up.ts';
 
 export type { Page, PageQuery } from '../core/tree/folder-order.ts';
 
-/** Raised when a call changes in a way that an older desktop or agent would misread. */
-export const AGENT_PROTOCOL = 2;
-
+/** The first answer of an agent. Its fields are the same in every release. */
 export interface AgentHello {
-  readonly protocol: number;
   readonly version: string;
   readonly hostname: string;
-  readonly pid: number;
-  /** The names of the calls that this agent answers. Missing from releases 8b31de8 and 4ab355c8. */
-  readonly calls?: readonly string[];
 }
 
 /** The state of a node. The whole report is sent on every change. */
 export interface NodeReport {
   readonly hostname: string;
   readonly agentVersion: string;
+  /** The app adds this to the report of an agent of another release. */
+  readonly versionGap?: VersionGap;
   readonly os: string;
   readonly supervision: 'systemd' | 'self';
   /** Milliseconds since 1970, by this node's clock. */
@@ -217,13 +214,6 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   expectVotes(votes: number, author?: string): Promise<void>;
   /** Restarts the engine of this node. Resolves when it is in the ring again. */
   restartEngine(operation: string, author: string): Promise<void>;
-  /** "pvecm conf install --restart", for older apps. Returns the digest of the file on disk. */
-  installLocalConf(
-    operation: string,
-    request: { readonly text: string; readonly author: string },
-  ): Promise<{ readonly digest: string }>;
-  /** "pvecm conf publish", for older apps. */
-  publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
   planMove(to: EngineKind): Promise<EngineMovePlan>;
   /** Says what the change would do to guests, HA and the other dependents. Rejects with the reason when one refuses it. */

@@ -57,8 +57,6 @@ const CALL_EFFECTS: CallEffects = {
   revertConf: RECORDS_ITSELF,
   expectVotes: RECORDS_ITSELF,
   restartEngine: RECORDS_ITSELF,
-  installLocalConf: RECORDS_ITSELF,
-  publishLocalConf: RECORDS_ITSELF,
   planMove: gated('plan'),
   dependents: READS,
   moveEngine: RECORDS_ITSELF,

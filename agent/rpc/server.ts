@@ -38,7 +38,6 @@ import { GuestCounter } from '../guests/guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { GuestReporter } from '../guests/reports/report-guests.ts';
 import { guestMaterial } from '../guests/storages/volumes.ts';
-import { installConf, openInstallPorts, publishConf } from '../changes/edit-conf/install-conf.ts';
 import { joinCluster } from '../changes/join/join.ts';
 import { changeLive, planLiveChange } from '../changes/addresses-and-names/carry-out.ts';
 import { consentOfDependents } from '../changes/dependents/ask.ts';
@@ -54,7 +53,7 @@ import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import { throwIfCancelled, type Watcher } from '../core/procedure.ts';
-import { checkGate, checkLocalFileSystem } from '../changes/check-gate.ts';
+import { checkGate, checkLocalFileSystem, checkVersions } from '../changes/check-gate.ts';
 import { readStoredFinding } from '../core/health/older-findings.ts';
 import { acknowledge } from '../node/acknowledged.ts';
 import { keepCheckup } from '../inspect/full-check/last-checkup.ts';
@@ -68,7 +67,7 @@ import { slowdownFor } from '../core/totem/crowd.ts';
 import { monotonicMs } from '../os/monotonic.ts';
 import { withinOr } from '../os/wait.ts';
 import { FOLDER } from '../core/tree/file-calls.ts';
-import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
+import type { AgentApi, AgentEvents, ConfFile, NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
 import { tailEvents, watchFolder } from './event-tail.ts';
 import { Heartbeat } from './heartbeat.ts';
@@ -196,6 +195,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   const change: typeof operate = (operation, work) =>
     operate(operation, async (watcher) => {
       await checkLocalFileSystem(node);
+      await checkVersions(node);
       await checkGate(node, 'start');
       throwIfCancelled(watcher.signal);
       return work(watcher);
@@ -216,13 +216,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   };
 
   const api: AgentApi = {
-    hello: () => ({
-      protocol: AGENT_PROTOCOL,
-      version: agentVersion(),
-      hostname: layout.hostname,
-      pid: process.pid,
-      calls: Object.keys(api),
-    }),
+    hello: () => ({ version: agentVersion(), hostname: layout.hostname }),
     watch: async () => {
       if (!watching) {
         watching = true;
@@ -257,13 +251,6 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     revertConf: async (author) => (await rollBackApply(node, author)).words,
     expectVotes: (votes, author) => expectVotes(node, votes, author),
     restartEngine: (operation, author) => operate(operation, (watcher) => restartEngine(node, author, watcher)),
-    installLocalConf: (operation, { author, text }) =>
-      operate(operation, (watcher) =>
-        installConf(node, openInstallPorts(layout, node), { author, text, restart: true }, watcher),
-      ),
-    publishLocalConf: async (operation) => {
-      await operate(operation, (watcher) => publishConf(node, openInstallPorts(layout, node).repaired, watcher));
-    },
     planMove: (to) => planMove(node, to),
     dependents: async (kind) => {
       const status = node.engine.status();

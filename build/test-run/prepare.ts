@@ -12,7 +12,7 @@ import { ensureNotices } from '../notices/app-notices.ts';
 import { buildDemo } from '../demo.ts';
 import { buildPage } from '../page.ts';
 import { project } from '../project.ts';
-import { installReleasedPackages } from './released-packages.ts';
+import { installAllReleasedPackages } from './released-packages.ts';
 
 const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-gnu';
 
@@ -133,7 +133,7 @@ export async function prepare(forLongTests: boolean): Promise<void> {
     buildPage(project).then(ensureNotices),
     buildDemo(),
     // A shallow clone has no releases. The tests that need them say so.
-    forLongTests && installReleasedPackages().catch((error: unknown) => console.log(messageOf(error))),
+    forLongTests && installAllReleasedPackages().catch((error: unknown) => console.log(messageOf(error))),
   ]);
   if (missing.length > 0) console.log(`missing: ${missing.join(', ')}; the tests that need them say so`);
 }

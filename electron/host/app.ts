@@ -151,7 +151,7 @@ export class HostApp {
           : null,
       keep: async (id, findings) => {
         if (this.#fleet.refusal(id) !== null) return;
-        const host = this.#fleet.reachableMembers(id).find(({ client }) => client?.can('keepCheckup'));
+        const host = this.#fleet.reachableMembers(id)[0];
         await host?.client?.keepCheckup(findings.map(toStoredFinding)).catch(() => false);
       },
     });

@@ -93,7 +93,8 @@ async function reach(options: FormOptions, node: LabNode, open: SshConnection[])
   });
   if (!installed.ok) throw new Error(`${node.name}: ${installed.error} See ${options.logsOf(node.name)}.`);
   say(`agent ${installed.value.version} is running`);
-  const agent = await openAgent(connection, progressOf(say));
+  // The upgrade tests form their clusters with the bundle of a release.
+  const agent = await openAgent(connection, progressOf(say), { version: installed.value.version });
   return { node, connection, agent };
 }
 

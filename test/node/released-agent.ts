@@ -7,7 +7,8 @@ import { installReleasedPackages } from '../../build/test-run/released-packages.
 import { must } from '../../electron/lab/run.ts';
 import { madeOnce } from './made-once.ts';
 
-export const [FIRST_RELEASE] = RELEASES;
+const [FIRST_RELEASE] = RELEASES;
+export const LAST_RELEASE = RELEASES.at(-1) ?? FIRST_RELEASE;
 const project = join(import.meta.dirname, '../..');
 
 /** The reason to skip the tests when the release cannot be built here; false when it can. */
@@ -20,7 +21,7 @@ export const whyNoRelease =
 export const releasedSources = (commit: string): Promise<string> =>
   madeOnce(`released-sources-${commit}`, async (folder) => {
     await must('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, folder], { cwd: project });
-    symlinkSync(await installReleasedPackages(), join(folder, 'node_modules'));
+    symlinkSync(await installReleasedPackages(commit), join(folder, 'node_modules'));
   });
 
 /** Resolves to a folder like dist/agent. */

@@ -4,7 +4,7 @@ import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import type { LabStatus } from '../../electron/lab/lab.ts';
 import { installAgent } from './install-agent.ts';
 import { LabNodes } from './lab-nodes.ts';
-import { FIRST_RELEASE, releasedAgent } from './released-agent.ts';
+import { LAST_RELEASE, releasedAgent } from './released-agent.ts';
 
 export class ReleasedLab extends LabNodes {
   /** The present dist/agent. */
@@ -12,7 +12,7 @@ export class ReleasedLab extends LabNodes {
   readonly #release: string;
   #status: LabStatus | null = null;
 
-  constructor(release: string = FIRST_RELEASE) {
+  constructor(release: string = LAST_RELEASE) {
     super();
     this.#release = release;
   }

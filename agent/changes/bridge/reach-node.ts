@@ -1,6 +1,6 @@
 /** Calls node-part.ts on a node. Each call to another node is a new SSH connection, so its answer proves that the node is reached. */
 import type { MemberStatus } from '../../core/engine/engine.ts';
-import { OlderAgent, Unreachable, type Peers } from '../../node/peers/peers.ts';
+import { Unreachable, type Peers } from '../../node/peers/peers.ts';
 import { DISK_JOB_MS, failureOf } from '../../os/run-program.ts';
 import type { Result } from '../../core/result.ts';
 import type { BridgeCall } from './node-part.ts';
@@ -17,8 +17,6 @@ export const remotePart =
         ...(name === 'prepare' && { timeoutMs: DISK_JOB_MS }),
       })
       .catch((error: unknown) => {
-        if (error instanceof OlderAgent)
-          throw new Error('its agent is older and cannot create a bridge: upgrade it first');
         throw error instanceof Unreachable ? new Error(`it cannot be reached (${error.reason})`) : error;
       });
     if (ran.code !== 0) throw new Error(`it cannot be reached (${failureOf('ssh', ran).message})`);

@@ -137,7 +137,7 @@ export const HA: Dependent = {
     ...unconcernedBy('addresses', 'key'),
     upgrade: underHa(() =>
       follows(
-        'Under systemd, Pacemaker keeps running. On a node without systemd it restarts, and moves its resources away first.',
+        'Under systemd, Pacemaker keeps running. On a node without systemd it restarts, and moves its resources away first unless HA is paused.',
       ),
     ),
     // "conf" answers for the restart.

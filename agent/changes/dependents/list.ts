@@ -384,7 +384,7 @@ const SERVICES: Dependent = {
         warns(`Editing corosync.conf does not change the host name of ${from}, which must also be changed to ${to}.`),
       ),
     'leave-alone': () => follows('pmxcfs restarts in local mode. Running guests keep running.'),
-    upgrade: () => follows('The services restart on one node at a time. Under systemd, Corosync keeps running.'),
+    upgrade: () => follows('The services restart on each upgraded node. Under systemd, Corosync keeps running.'),
   },
 };
 

@@ -1,6 +1,6 @@
 /** Calls node-part.ts on every node: directly on this one, through SSH on the others. */
 import type { Node } from '../../node/node.ts';
-import { OlderAgent, Peers } from '../../node/peers/peers.ts';
+import { Peers } from '../../node/peers/peers.ts';
 import type { Say } from '../../core/procedure.ts';
 import { nodePart, type HaNodePart } from './node-part.ts';
 
@@ -50,12 +50,7 @@ export function reachOther<Part extends object>(self: Node, name: string, say: S
   const leader: HaLeader = { say: (line) => say(`${name}: ${line}`) };
   const closing = new AbortController();
   type Calls = Readonly<Record<string, (...args: unknown[]) => Promise<unknown>>>;
-  const connected = new Peers(self)
-    .connect<Calls>(name, 'ha-part', leader, { signal: closing.signal })
-    .catch((error: unknown) => {
-      if (!(error instanceof OlderAgent)) throw error;
-      throw new Error(`the agent on ${name} is too old to support high availability: upgrade it first`);
-    });
+  const connected = new Peers(self).connect<Calls>(name, 'ha-part', leader, { signal: closing.signal });
   connected.catch(() => undefined);
   const part = new Proxy({} as Part, {
     // With a `then`, a promise would take the part for another promise.

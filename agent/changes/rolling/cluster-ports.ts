@@ -9,7 +9,7 @@ import { assessReports } from '../../core/health/cluster/assess.ts';
 import type { Scene } from '../../core/health/forecast/forecast.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import type { Node } from '../../node/node.ts';
-import { OlderAgent, Peers, type Connection } from '../../node/peers/peers.ts';
+import { Peers, type Connection } from '../../node/peers/peers.ts';
 import { readRun, writeRun } from '../../node/rolling-run.ts';
 import { readStandby } from '../../node/standby.ts';
 import { failureOf } from '../../os/run-program.ts';
@@ -25,7 +25,6 @@ import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../core/rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
 import { askScene } from './ask-scene.ts';
-import { askStart } from './ask-start.ts';
 import { guestOfFile, type ClusterReport, type NodeLook, type RollingPart } from './node-part.ts';
 
 const LOOK_MS = 60_000;
@@ -138,8 +137,6 @@ export class ClusterPorts implements LeaderPorts {
     } catch (error) {
       // The connection may hang.
       this.#drop(name);
-      if (error instanceof OlderAgent)
-        return err(`The agent on ${name} is older and cannot take part: run "pvecm upgrade" first.`);
       return err(withFullStop(`${name} is not reporting its state: ${messageOf(error)}`));
     }
   }
@@ -194,8 +191,7 @@ export class ClusterPorts implements LeaderPorts {
         return why === null ? ok(null) : err(why);
       }
       case 'start': {
-        const shell = (script: string): Promise<string> => this.#shells().run(node, script, LOOK_MS);
-        const why = await inTime(askStart({ ...question, part: await this.#part(node), shell, tree: this.#self.tree }));
+        const why = await inTime((await this.#part(node)).calls.checkStart(question.vmid));
         return why === null ? ok(null) : err(why);
       }
       case 'forecast': {

@@ -10,7 +10,7 @@ import type { SharedProof } from '../../core/guests/storages/schemas.ts';
 import { namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { Node } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
-import { OlderAgent, Peers } from '../../node/peers/peers.ts';
+import { Peers } from '../../node/peers/peers.ts';
 import type { Say } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 
@@ -82,10 +82,9 @@ export async function checkShared(self: Node, storage: FolderStorage, mounts = t
   const input = withNewSection(Buffer.alloc(0), type, id, options).toString('utf8');
   const unmounted = await Promise.all(
     (nfs === null || !mounts ? [] : present.filter((node) => node !== self.hostname)).map(async (node) => {
-      const why = await new Peers(self).runAgent(node, ['mount-storage', id], { input, timeoutMs: MOUNT_MS }).then(
-        (ran) => (ran.code === 0 ? null : reasonOf(ran)),
-        (error: unknown) => (error instanceof OlderAgent ? 'its agent is older' : messageOf(error)),
-      );
+      const why = await new Peers(self)
+        .runAgent(node, ['mount-storage', id], { input, timeoutMs: MOUNT_MS })
+        .then((ran) => (ran.code === 0 ? null : reasonOf(ran)), messageOf);
       return why === null ? [] : [{ node, why }];
     }),
   );

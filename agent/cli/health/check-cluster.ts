@@ -1,4 +1,6 @@
 /** The health check as a command makes it. */
+import { reportFault } from '../../core/health/faults/fault.ts';
+import { AGENT_VERSION, reportOtherAgents } from '../../core/health/faults/agent-version.ts';
 import { haState } from '../../changes/ha/state.ts';
 import { answerFor } from '../../core/health/checks/answers.ts';
 import { checkUp, listNews, withFindings, type Checkup } from '../../core/health/full-check/checkup.ts';
@@ -29,12 +31,14 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Comman
   const { acknowledged, asked, examined, hosts, local, own, refusing } = observed;
   // This command logs in as the nodes do, so a refusal here is one for all of them.
   const refused = asked.flatMap(({ name }) => (refusing.has(name) ? withEntry(loginsRefused(name)) : []));
-  const checkup = withFindings(checkUp({ hosts, acknowledged }, asked), refused);
+  const others = examined.flatMap(({ name, otherVersion }) => (otherVersion ? { ...otherVersion, name } : []));
+  const versions = reportOtherAgents(others).map((found) => reportFault(AGENT_VERSION, found));
+  const checkup = withFindings(checkUp({ hosts, acknowledged }, asked), [...refused, ...versions]);
   const reported = assessReports([own, ...examined.flatMap(({ report }) => (report === own ? [] : (report ?? [])))]);
   const hasHa = local?.observation.pacemaker.state === 'known' && local.observation.treeHang?.state !== 'known';
   const ha = hasHa ? await examineHa(node, reported.facts.cluster) : ok([]);
   const gaps = ha.ok ? ha.value : [];
-  const verdict = rateCluster(observed, [...refused, ...gaps]);
+  const verdict = rateCluster(observed, [...refused, ...versions, ...gaps]);
   const hasPassed = verdict?.unverified.length === 0 && verdict.checks.every(({ answer }) => answer !== 'no');
   await keepCheckup(node, [...listNews(checkup, reported.allFindings), ...gaps], hasPassed);
   const unchecked = ha.ok ? [] : [{ check: 'the HA state', node: node.hostname, reason: ha.error }];

@@ -1,7 +1,14 @@
 /** Observes all nodes from a command: this node itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
+import { findVersionGap } from '../../core/agent-version.ts';
 import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import { observeAgent, withAgentFacts } from '../../core/health/observation/from-agent.ts';
-import { NOT_COLLECTED, unreadable, valueOf, type Observation } from '../../core/health/observation/observation.ts';
+import {
+  NOT_COLLECTED,
+  unreadable,
+  valueOf,
+  type AgentFacts,
+  type Observation,
+} from '../../core/health/observation/observation.ts';
 import { textOf, type Question } from '../../core/tool-output/sections.ts';
 import { askNode, type OpenScript } from '../../os/ask-node.ts';
 import { questionsFor, type Subject, type NodeAnswers } from '../../core/read-host/full-check/questions.ts';
@@ -12,12 +19,14 @@ import { localAddresses } from '../../node/network.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { agentVersion } from '../../os/program.ts';
 import { startProgram, type Started } from '../../os/run-program.ts';
 import { err, messageOf, type Result } from '../../core/result.ts';
 import { ownReport, readOwnAcknowledged, type OwnReport } from './own-facts.ts';
 import type { NodeState } from '../pvecm-context.ts';
 
 const REPORT = { name: 'report', command: `${AGENT_PROGRAM} own-report` };
+const VERSION = { name: 'agent-version', command: `${AGENT_PROGRAM} version` };
 const SCRIPT_MS = 120_000;
 
 /** `isFullCheck`: also with the expensive questions of the health check. `refusing`: the nodes that refuse the key of this one. */
@@ -53,6 +62,7 @@ export async function observeNodes(node: Node, state: NodeState, isFullCheck: bo
         id: name,
         name,
         report,
+        otherVersion: findOtherVersion(told.value),
         observation: isFullCheck ? withOnDemandFacts(observed, subject, told.value) : observed,
       };
     }),
@@ -120,7 +130,7 @@ async function askOther(
       if (error instanceof Unreachable && error.isKeyRefused) onKeyRefused();
       throw error instanceof Unreachable ? new Error(error.reason) : error;
     });
-  return askNode(open, questions, [REPORT]);
+  return askNode(open, questions, [VERSION, REPORT]);
 }
 
 function opened({ child, ended }: Started): OpenScript {
@@ -132,10 +142,17 @@ function opened({ child, ended }: Started): OpenScript {
   };
 }
 
-/** Null from an older agent, which lacks the command. */
-function reportIn({ answers }: NodeAnswers): OwnReport | null {
-  const line = textOf(answers, REPORT.name)
+/** Null when the agent does not answer, or is of a release whose report this one cannot read. */
+function reportIn(told: NodeAnswers): OwnReport | null {
+  const line = textOf(told.answers, REPORT.name)
     ?.split('\n')
     .find((one) => one.startsWith('{"hostname"'));
-  return line === undefined ? null : (JSON.parse(line) as OwnReport);
+  const { gap = 'older' } = findOtherVersion(told) ?? {};
+  return line === undefined || gap !== 'older' ? null : (JSON.parse(line) as OwnReport);
+}
+
+function findOtherVersion({ answers }: NodeAnswers): AgentFacts['otherVersion'] {
+  const version = textOf(answers, VERSION.name)?.trim() ?? '';
+  const gap = findVersionGap(version, agentVersion());
+  return gap === null ? undefined : { version, gap };
 }

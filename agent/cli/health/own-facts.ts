@@ -1,4 +1,7 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
+import { keepOnline, listOtherAgents } from '../../rollout/other-agents.ts';
+import { reportFault } from '../../core/health/faults/fault.ts';
+import { AGENT_VERSION, reportOtherAgents } from '../../core/health/faults/agent-version.ts';
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses } from '../../core/health/baseline/compare.ts';
 import { buildChecks } from '../../core/health/checks/answers.ts';
@@ -89,7 +92,8 @@ const UNSEEN_HA = (['workloads', 'recovery'] as const).map(
 
 /**
  * The verdict as this node sees it, with the findings of the last check-up. `refusing` has the findings whose advice `pvecm status`
- * prints: an emptied /etc/pve, the nodes that let no other in, an incomplete rollback, and a recent fencing.
+ * prints: an emptied /etc/pve, the nodes that let no other in, an incomplete rollback, a recent fencing, and agents of
+ * another release.
  */
 export async function ownVerdict(
   node: Node,
@@ -98,14 +102,15 @@ export async function ownVerdict(
   const fencingsRead = readOwnAcknowledged(node, state).then((acknowledged) =>
     findOwnFencings({ ...ownReport(node, state), acknowledged }),
   );
-  const [checkup, standby, lost, harm] =
+  const [checkup, standby, lost, harm, others] =
     state.tree === null
-      ? [null, [], [], []]
+      ? [null, [], [], [], []]
       : await Promise.all([
           lastCheckup(node, state.status),
           orNone(readStandby(node.tree)),
           orNone(nodesWithLostLogins(node.tree)),
           findApplyLosses(node),
+          orNone(listOtherAgents(node.tree)),
         ]);
   const facts = ownFacts(node, state, undefined, standby);
   const examined = checkup?.findings ?? [];
@@ -114,13 +119,28 @@ export async function ownVerdict(
     .filter((name) => name !== node.hostname && state.status.members.some((one) => one.name === name))
     .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
     .map(loginsRefused);
+  const versions = reportOtherAgents(keepOnline(others, state.status.members)).map((found) =>
+    reportFault(AGENT_VERSION, found),
+  );
   const { checks, findings } = runChecks(facts);
   const { findings: fencings, hasHa } = await fencingsRead;
   const own = buildChecks([...checks.flatMap(({ results }) => results), ...(hasHa ? UNSEEN_HA : [])], []);
   const known = checkup?.isEvidence === true ? withPassedCheckup(own, checkup.atMs) : own;
-  const verdict = verdictOf(facts.cluster, known, [...findings, ...refusing, ...harm, ...examined, ...fencings]);
+  const verdict = verdictOf(facts.cluster, known, [
+    ...findings,
+    ...refusing,
+    ...harm,
+    ...examined,
+    ...fencings,
+    ...versions,
+  ]);
   const emptied = findings.filter(({ id }) => id === TREE_EMPTIED.id);
-  return { facts: facts.cluster, health: verdict, checkup, refusing: [...emptied, ...refusing, ...harm, ...fencings] };
+  return {
+    facts: facts.cluster,
+    health: verdict,
+    checkup,
+    refusing: [...emptied, ...refusing, ...harm, ...fencings, ...versions],
+  };
 }
 
 const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

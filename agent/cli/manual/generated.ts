@@ -16,7 +16,6 @@ import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
 import { GENERATION } from '../../core/replica/messages.ts';
 import { RUN_FORMAT } from '../../core/rolling/stored.ts';
 import { ROLLOUT_FORMAT } from '../../core/rollout/record.ts';
-import { AGENT_PROTOCOL } from '../../rpc/api.ts';
 import { TASK_FORMAT } from '../../core/task-log/task.ts';
 import { PACKET_FORMAT } from '../../core/totem/packet.ts';
 import { LIMITS as TREE_LIMITS } from '../../core/tree/types.ts';
@@ -73,7 +72,6 @@ const facts = (): Record<string, string> => ({
       ['cluster file system database', `${DATABASE_FORMAT}`],
       ['replication protocol (generation)', `${GENERATION.newest}`],
       ['packets of the bundled engine', `${PACKET_FORMAT}`],
-      ['protocol between app and agent', `${AGENT_PROTOCOL}`],
       ['configuration change record', `${ROLLOUT_FORMAT}`],
       ['rolling update record', `${RUN_FORMAT}`],
       ['task log', `${TASK_FORMAT}`],

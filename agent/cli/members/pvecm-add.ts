@@ -1,4 +1,7 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
+import { agentVersion } from '../../os/program.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { findVersionGap, VersionMismatch } from '../../core/agent-version.ts';
 import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { modelOf } from '../../core/conf/read-model.ts';
@@ -170,12 +173,32 @@ const refuseBadNetwork = (ticket: JoinTicket, watcher: Watcher): Promise<void> =
 
 type OnMember = ReturnType<typeof pvecmOn>;
 
+const OTHER_AGENT = 'other agent: ';
+
+/** Like `pvecmOn`, but rejects for a member of another release. It needs no further login, which may ask for a password. */
+function withSameRelease(access: SshAccess): OnMember {
+  const onMember = pvecmOn(access);
+  const own = agentVersion();
+  if (own === 'source') return onMember;
+  const release = quote(own.split('-')[0] ?? own);
+  return async (args, within = (command) => command) => {
+    const output = await onMember(
+      args,
+      (command) =>
+        `v=$(${AGENT_PROGRAM} version 2> /dev/null); case $v in '' | ${release}-*) ${within(command)} ;; *) echo "${OTHER_AGENT}$v" ;; esac`,
+    );
+    const version = output.split(OTHER_AGENT)[1]?.trim();
+    if (version === undefined) return output;
+    throw new VersionMismatch([{ name: access.member, version, gap: findVersionGap(version, own) ?? 'older' }]);
+  };
+}
+
 /** Calls `work` with the way to run pvecm on the member, whose host key is checked first when its fingerprint is given. */
 async function withMember<T>(request: AddThisNode, work: (onMember: OnMember) => Promise<T>): Promise<T> {
-  if (request.fingerprint === null) return work(pvecmOn(request));
+  if (request.fingerprint === null) return work(withSameRelease(request));
   const pinned = await pinHostKey(sshTarget(request), request.fingerprint);
   try {
-    return await work(pvecmOn({ ...request, sshOptions: [...pinned.options, ...request.sshOptions] }));
+    return await work(withSameRelease({ ...request, sshOptions: [...pinned.options, ...request.sshOptions] }));
   } finally {
     pinned.forget();
   }

@@ -15,6 +15,8 @@ export interface Rule<Procedure extends string = string> {
   readonly isEmergency?: true;
   /** The action ends work that has already begun, for example under an earlier release. */
   readonly endsWork?: true;
+  /** The action is possible while a node has the agent of another release. So is one that ends work. */
+  readonly allowsOtherAgent?: true;
 }
 
 const RECONFIGURES = { needs: 'quorum', waitsFor: 'cluster' } as const;
@@ -27,7 +29,8 @@ export const ACTIONS = {
   'rename-cluster': { ...NEEDS_ALL, procedure: 'liveChange' },
   'move-engine': { ...NEEDS_ALL, procedure: 'engine' },
   'restart-engine': { waitsFor: 'cluster', node: 'connected', procedure: 'engine' },
-  'upgrade-agents': { ...NEEDS_ALL, procedure: 'agentUpgrade' },
+  // Older agents allow no repair and no removal, so the upgrade must work on a broken cluster.
+  'upgrade-agents': { waitsFor: 'cluster', procedure: 'agentUpgrade', allowsOtherAgent: true },
   dissolve: { ...NEEDS_ALL, procedure: 'dissolution' },
 
   'create-cluster': { waitsFor: 'host', host: 'creation' },
@@ -43,13 +46,13 @@ export const ACTIONS = {
   'begin-standby': { waitsFor: 'cluster' },
   'end-standby': {},
   'begin-rolling': { ...RECONFIGURES, procedure: 'rolling' },
-  'continue-rolling': {},
+  'continue-rolling': { allowsOtherAgent: true },
   drill: { ...NEEDS_ALL, procedure: 'drill' },
   'move-back': RECONFIGURES,
   'shut-down-cluster': { ...RECONFIGURES, procedure: 'shutdown' },
   'start-cluster': { endsWork: true },
   'end-change': { endsWork: true },
-  retry: { waitsFor: 'cluster' },
+  retry: { waitsFor: 'cluster', allowsOtherAgent: true },
 
   repair: { isEmergency: true },
   'wake-node': { isEmergency: true },
@@ -71,8 +74,8 @@ export const ACTIONS = {
   'disarm-ha': { needs: 'writable', waitsFor: 'cluster', procedure: 'haControl' },
   'arm-ha': { needs: 'writable', procedure: 'haControl' },
 
-  'install-agent': { waitsFor: 'host', host: 'agent' },
-  'uninstall-agent': { waitsFor: 'host', host: 'agent-removal' },
+  'install-agent': { waitsFor: 'host', host: 'agent', allowsOtherAgent: true },
+  'uninstall-agent': { waitsFor: 'host', host: 'agent-removal', allowsOtherAgent: true },
   'stand-alone': { waitsFor: 'host', host: 'connected' },
   'refresh-packages': { host: 'connected' },
   /** The app writes by itself, for example the result of a health check. */

@@ -2,6 +2,7 @@
  * Says whether an action is possible now, and why not. The page, the command line and the back end all ask here. The guard knows only the
  * last state of the cluster, so the plan of a procedure, which reads the nodes again, may still refuse what the guard allows.
  */
+import { whyOtherVersion } from '../agent-version.ts';
 import { listNames } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
@@ -23,6 +24,7 @@ export type RefusalCode =
   | 'capture'
   | 'unsupported'
   | 'old-corosync'
+  | 'other-version'
   | 'read-only-mode'
   | 'change-running'
   | 'unreachable'
@@ -65,6 +67,15 @@ const checkSupport: Check = ({ cluster, rule: { procedure } }) => {
 
 const checkCorosync: Check = ({ cluster, rule }) =>
   rule.endsWork ? null : refuse('old-corosync', cluster?.adopted?.readOnly);
+
+const checkVersions: Check = ({ cluster, hosts, rule, state }) => {
+  if (rule.endsWork || rule.allowsOtherAgent) return null;
+  const members = state.hosts.filter(({ id }) => cluster?.members.some(({ hostId }) => hostId === id));
+  const others = [...new Set([...members, ...hosts])].flatMap(({ agent: { gap, version = '' }, host: { name } }) =>
+    gap === undefined ? [] : { name, version, gap },
+  );
+  return refuse('other-version', whyOtherVersion(others));
+};
 
 const checkMode: Check = ({ cluster, hosts, state: { clusters, marks, onlyReads } }) => {
   if (onlyReads === true) return refuse('read-only-mode', 'This command changes nothing.');
@@ -135,6 +146,7 @@ const CHECKS: readonly Check[] = [
   checkCapture,
   checkSupport,
   checkCorosync,
+  checkVersions,
   checkMode,
   checkRunningChange,
   checkQuorum,

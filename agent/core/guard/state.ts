@@ -1,4 +1,5 @@
 /** Describes the part of the app's snapshot that the guard reads. */
+import type { VersionGap } from '../agent-version.ts';
 import type { ReportedFacts } from '../health/cluster/facts.ts';
 import type { Topology } from '../health/topology/topology.ts';
 import type { Run } from '../rolling/run.ts';
@@ -46,7 +47,7 @@ export interface GuardedHost {
   readonly id: string;
   readonly host: Address;
   readonly connection: { readonly kind: string };
-  readonly agent: { readonly kind: string };
+  readonly agent: { readonly kind: string; readonly version?: string; readonly gap?: VersionGap };
   readonly clusterId: string | null;
   readonly leftCluster: boolean;
   readonly listedIn?: object;

@@ -7,6 +7,7 @@ export const FAULT_IDS = [
   'address-dynamic',
   'agent-missing',
   'agent-silent',
+  'agent-version',
   'all-resources-stopped',
   'awaiting-fencing',
   'backup-failed',

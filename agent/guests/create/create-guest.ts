@@ -34,8 +34,6 @@ export interface NewGuest {
   readonly options: Readonly<Record<string, string>>;
   /** The storage for disks that name none; null for local. */
   readonly storage?: string | null;
-  /** `cpu` is only there for an older agent, which chooses no processor. This one chooses in its place. */
-  readonly isCpuFallback?: boolean;
   /** Start it at once. */
   readonly start?: boolean;
   /** The person, where the caller knows more than this machine. */
@@ -155,15 +153,11 @@ async function create(
   return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
-function optionsOf(
-  { isCpuFallback, kind, storage }: NewGuest,
-  typed: Readonly<Record<string, string>>,
-): ReadonlyMap<string, string> {
+function optionsOf({ kind, storage }: NewGuest, typed: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   const read = typedOptions(kind, withHashedPassword(typed, new Map()), new Map(), randomBytes);
   if (!read.ok) throw new Error(read.error);
   const options = new Map(read.value);
   if (kind === 'vm') {
-    if (isCpuFallback === true) options.delete('cpu');
     if (!options.has('smbios1')) options.set('smbios1', `uuid=${newUuid(randomBytes)}`);
     // A file without this line means the LSI controller, for which cloud images have no driver.
     if (!options.has('scsihw')) options.set('scsihw', 'virtio-scsi-pci');

@@ -2,6 +2,8 @@
  * Starts, stops and migrates a guest for a person. When Pacemaker manages the guest, this changes Pacemaker's configuration
  * instead, so that the two never work against each other.
  */
+import { listOtherAgents } from '../../rollout/other-agents.ts';
+import { VersionMismatch } from '../../core/agent-version.ts';
 import type { HaResource } from '../../core/pacemaker/ha-state.ts';
 import { quote } from '../../core/shell-word.ts';
 import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
@@ -107,6 +109,10 @@ async function migrate(
   request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
+  // A rolling update may itself be installing the new agent.
+  const others = request.isOfRun === true ? [] : await listOtherAgents(ports.tree);
+  const other = others.find(({ name }) => name === request.target);
+  if (other !== undefined) throw new VersionMismatch([other]);
   const managed = haGuest(guest.vmid);
   if (managed === null) {
     if (request.isOfRun !== true) await refuseStandby(ports, request.target);

@@ -6,7 +6,7 @@
 import * as z from 'zod/mini';
 import { listed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
-import { OlderAgent, Peers } from '../../node/peers/peers.ts';
+import { Peers } from '../../node/peers/peers.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { tryProgram } from '../../os/run-program.ts';
 import type { HaResource } from '../../core/pacemaker/ha-state.ts';
@@ -103,13 +103,7 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
     if (ran.code === 0) return verdict.parse(JSON.parse(ran.stdout));
     return said(`its migration check on ${from} failed: ${ran.stderr.trim()}`);
   } catch (error) {
-    if (!(error instanceof OlderAgent)) return said(messageOf(error));
-    // An administrator empties a node to upgrade it, so an older agent must not block the move. Check at least the guest's lock.
-    const script = `cat /etc/pve/qemu-server/${vmid}.conf /etc/pve/lxc/${vmid}.conf`;
-    const text = (await peers?.run(from, script))?.stdout ?? '';
-    if (text === '') return said(`${from} cannot read its configuration file`);
-    const lock = readGuest(text).options.get('lock');
-    return said(lock === undefined ? null : `it is locked (${lock})`);
+    return said(messageOf(error));
   }
 }
 

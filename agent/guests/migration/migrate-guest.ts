@@ -281,9 +281,7 @@ async function prepare({ arrival, guest, request, plan, ports, target }: Migrati
 /** The target's journal must be written before: without it, the target's service removes the rules of a guest that is not its own. */
 async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Target, isLive: boolean): Promise<void> {
   const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
-  if (target.can('receive-guest protect')) await target.calls.protect(guest.vmid, started);
-  else if (await wantsFirewall(ports, { guest, started }))
-    throw new Error(`${target.node} has an older agent that does not support guest firewalls: upgrade the agent first`);
+  await target.calls.protect(guest.vmid, started);
 }
 
 async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say, signal: AbortSignal): Promise<void> {

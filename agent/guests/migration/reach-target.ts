@@ -1,6 +1,6 @@
 /** Reaches the target of a migration, and chooses the network for the guest's data. */
 import { DATACENTER_FILE, isCidr, readMigration } from '../../core/conf/datacenter.ts';
-import { OlderAgent, Unreachable, type Connection, type ReachOptions } from '../../node/peers/peers.ts';
+import { Unreachable, type Connection, type ReachOptions } from '../../node/peers/peers.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import type { Say } from '../../core/procedure.ts';
 import type { GuestPorts } from '../guest-ports.ts';
@@ -13,11 +13,7 @@ export const reachTarget = (
   { peers }: Pick<GuestPorts, 'peers'>,
   node: string,
   options: ReachOptions = {},
-): Promise<Target> =>
-  peers.connect<Receiver>(node, 'receive-guest', {}, options).catch((error: unknown) => {
-    if (!(error instanceof OlderAgent)) throw error;
-    throw new Error(`the agent on ${node} is too old to receive guests: upgrade it first`);
-  });
+): Promise<Target> => peers.connect<Receiver>(node, 'receive-guest', {}, options);
 
 /**
  * Reaches the target at the address to which the guest's data goes. `network` takes the place of that in datacenter.cfg. A chosen

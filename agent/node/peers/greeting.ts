@@ -1,52 +1,51 @@
-/** The greeting, with which an agent tells another node what it can do. */
+/** The greeting, with which an agent tells another node its version. */
 import * as z from 'zod/mini';
-import { quote } from '../../core/shell-word.ts';
+import { compareReleases, findVersionGap, OLDEST_COMPATIBLE, type OtherAgent } from '../../core/agent-version.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 
-/**
- * The commands that other nodes call, and `COMMAND CALL` for each call that a command got later. Add a word when another node must
- * know whether this agent has something, and never remove one.
- */
-export const ABILITIES = [
+/** The commands that other nodes call. */
+const PEER_COMMANDS = [
   'receive-guest',
-  'receive-guest protect',
   'ha-part',
-  'ha-part installForGuests',
   'bridge-part',
   'mount-storage',
   'own-report',
   'check-move',
   'rolling-part',
-  'rolling-part checkStart',
 ] as const;
 
-export type Ability = (typeof ABILITIES)[number];
+export type PeerCommand = (typeof PEER_COMMANDS)[number];
 
-/** A newer agent may say more. */
-const greeting = z.object({ abilities: z.array(z.string()) });
+/** An agent of 0.5.0 asks for these before it moves a guest to an upgraded node, or continues a rolling update there. */
+const ABILITIES = [...PEER_COMMANDS, 'receive-guest protect', 'ha-part installForGuests', 'rolling-part checkStart'];
 
-/** What `ringmaster-agent greet` prints. */
-export const ownGreeting = (version: string): string => JSON.stringify({ version, abilities: ABILITIES });
+const greeting = z.object({ version: z.string(), oldestCompatible: z.optional(z.string()) });
 
-const said = (...abilities: readonly Ability[]): string => `echo ${quote(JSON.stringify({ abilities }))}`;
+type Greeting = z.infer<typeof greeting>;
 
-/**
- * A script that prints the greeting of a node's agent. The first three releases have none, and exit with 2 for what they do not know.
- * The script speaks for them: only the third knows --version, and the first has no qm.
- */
-export const greetingScript = (agent = AGENT_PROGRAM): string => `${agent} greet || {
-  [ $? = 2 ] || exit
-  if ${agent} --version >/dev/null; then
-    ${said('receive-guest', 'receive-guest protect', 'ha-part', 'ha-part installForGuests', 'bridge-part', 'mount-storage', 'own-report')}
-  elif ${agent} qm --help >/dev/null; then ${said('receive-guest', 'ha-part')}
-  else ${said()}; fi
-}`;
+/** The output of `ringmaster-agent greet`. */
+export const ownGreeting = (version: string): string =>
+  JSON.stringify({ version, oldestCompatible: OLDEST_COMPATIBLE, abilities: ABILITIES });
 
-/** The abilities in a greeting; null when the line is none. */
-export function readGreeting(line: string): ReadonlySet<string> | null {
+/** Every release has the command `version`. */
+export const GREETING_SCRIPT = `${AGENT_PROGRAM} greet 2> /dev/null || ${AGENT_PROGRAM} version`;
+
+/** Reads the output of GREETING_SCRIPT. Null when the agent did not start. */
+export function readGreeting(line: string): Greeting | null {
   try {
-    return new Set(greeting.parse(JSON.parse(line)).abilities);
+    return /^\d+\.\d+\.\d+\S*$/.test(line) ? { version: line } : greeting.parse(JSON.parse(line));
   } catch {
     return null;
   }
+}
+
+/** Null when the two agents can work together, as HA needs them to during an upgrade. The newer one decides that. */
+export function findIncompatible(
+  name: string,
+  { oldestCompatible, version }: Greeting,
+  own: string,
+): OtherAgent | null {
+  const gap = findVersionGap(version, own);
+  if (gap === null || gap === 'older') return null;
+  return gap === 'newer' && compareReleases(own, oldestCompatible ?? version) >= 0 ? null : { name, version, gap };
 }

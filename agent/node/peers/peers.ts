@@ -6,12 +6,14 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { VersionMismatch } from '../../core/agent-version.ts';
 import { createBirpc } from 'birpc';
 import { isInNetwork } from '../../core/conf/datacenter.ts';
 import { withoutFullStop } from '../../core/typography.ts';
 import { mustSucceed, startBound } from '../../os/bound-program.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { jsonLines } from '../../os/json-lines.ts';
+import { agentVersion } from '../../os/program.ts';
 import { DISK_JOB_MS, outputOf, type Ran, type Started } from '../../os/run-program.ts';
 import { hintAtBan } from '../../os/ssh-ban.ts';
 import { forAnyShell } from '../../os/sudo.ts';
@@ -22,7 +24,7 @@ import { quoteAll } from '../../core/shell-word.ts';
 import type { Node } from '../node.ts';
 import { model, parse, remembered } from '../../core/conf/index.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
-import { greetingScript, readGreeting, type Ability } from './greeting.ts';
+import { findIncompatible, GREETING_SCRIPT, readGreeting, type PeerCommand } from './greeting.ts';
 
 export interface ReachOptions {
   /** For the whole connection; a minute unless it is given. */
@@ -39,14 +41,13 @@ export interface RunOptions extends ReachOptions {
 }
 
 /** A command of the agent, and its arguments. */
-export type AgentCommand = readonly [Ability, ...string[]];
+export type AgentCommand = readonly [PeerCommand, ...string[]];
 
 /** A command of another agent that answers calls. */
 export interface Connection<Calls> {
   readonly node: string;
   readonly address: string;
   readonly calls: Calls;
-  can(ability: Ability): boolean;
   /** Resolves with the reason when the connection is lost. */
   readonly lost: Promise<Error>;
   close(): void;
@@ -63,13 +64,6 @@ export class Unreachable extends Error {
     super(`${node} cannot be reached by SSH: ${reason}`);
     this.reason = reason;
     this.isKeyRefused = isKeyRefused;
-  }
-}
-
-/** The node's agent does not have the command. */
-export class OlderAgent extends Error {
-  constructor(node: string, command: Ability) {
-    super(`${node} has an older agent without the command ${command}: upgrade it first`);
   }
 }
 
@@ -126,15 +120,15 @@ export class Peers {
     return toEnd(await this.start(node, script, options), options);
   }
 
-  /** Resolves with any exit code of the command. Rejects with `OlderAgent` when the agent lacks it. */
+  /** Resolves with any exit code of the command. Rejects with `VersionMismatch` for an incompatible agent. */
   async runAgent(node: string, command: AgentCommand, options: RunOptions = {}): Promise<Ran> {
     return toEnd(await this.#startAgent(node, command, options), options);
   }
 
-  /** `own`: the functions that the other agent may call here. Rejects with `OlderAgent` when it lacks the command. */
+  /** `own`: the functions that the other agent may call here. Rejects with `VersionMismatch` for an incompatible agent. */
   async connect<Calls extends object>(
     node: string,
-    command: Ability,
+    command: PeerCommand,
     own: object = {},
     options: ReachOptions = {},
   ): Promise<Connection<Calls>> {
@@ -148,8 +142,7 @@ export class Peers {
     const rpc = createBirpc<Calls, object>(own, { ...jsonLines(child.stdout, child.stdin, close), timeout: -1 });
     // Calls that still wait for an answer then reject with this reason.
     void lost.then((reason) => rpc.$close(reason));
-    const { abilities, address } = started;
-    return { node, address, calls: rpc as Calls, can: (ability) => abilities.has(ability), lost, close };
+    return { node, address: started.address, calls: rpc as Calls, lost, close };
   }
 
   /** Asks the node for its addresses in a network, which need not be one of the ring. */
@@ -160,12 +153,13 @@ export class Peers {
     return all.filter((address) => isInNetwork(address, cidr));
   }
 
-  async #startAgent(node: string, command: AgentCommand, options: ReachOptions) {
-    const login = await this.#logIn(node, greetingScript(), `exec ${quoteAll([AGENT_PROGRAM, ...command])}`, options);
-    const abilities = readGreeting(login.said);
-    if (abilities?.has(command[0]) === true) return { ...begin(login), abilities };
+  async #startAgent(node: string, command: AgentCommand, options: ReachOptions): Promise<Login> {
+    const login = await this.#logIn(node, GREETING_SCRIPT, `exec ${quoteAll([AGENT_PROGRAM, ...command])}`, options);
+    const greeting = readGreeting(login.said);
+    const other = greeting && findIncompatible(node, greeting, agentVersion());
+    if (greeting !== null && other === null) return begin(login);
     login.child.kill();
-    if (abilities !== null) throw new OlderAgent(node, command[0]);
+    if (other !== null) throw new VersionMismatch([other]);
     throw new Error(`the agent on ${node} did not start: ${login.said || 'no error message'}`);
   }
 

@@ -4,6 +4,7 @@
  * directory, and parts are renamed into place.
  */
 import { randomBytes } from 'node:crypto';
+import { findVersionGap, whyOtherVersion } from '../../../agent/core/agent-version.ts';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/os/foreign-software.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/core/result.ts';
@@ -83,6 +84,25 @@ export async function bootstrapAgent(
   onProgress: (doing: string, fraction: number) => void,
   fetchRuntime?: FetchRuntime,
 ): Promise<Result<{ version: string; fresh: boolean; notes: readonly string[] }, string>> {
+  const uploaded = await uploadAgent(connection, bundleDirectory, onProgress, fetchRuntime);
+  if (!uploaded.ok) return uploaded;
+  const { found, version } = uploaded.value;
+  const installed = { version, fresh: found.version === null };
+  if (found.packaged === true && found.version !== null) return ok({ ...installed, notes: [] });
+  onProgress('Starting the agent', 1);
+  return startAgent(connection, version).then(
+    (notes) => ok({ ...installed, notes }),
+    (error: unknown) => err(messageOf(error)),
+  );
+}
+
+/** Puts the bundled version beside the running one, and changes nothing else. */
+export async function uploadAgent(
+  connection: SshConnection,
+  bundleDirectory: string,
+  onProgress: (doing: string, fraction: number) => void,
+  fetchRuntime?: FetchRuntime,
+): Promise<Result<{ version: string; found: InstalledAgent }, string>> {
   const incoming = `${AGENT_HOME}/incoming/${randomBytes(8).toString('hex')}`;
   try {
     onProgress('Checking the host', 0);
@@ -100,8 +120,10 @@ export async function bootstrapAgent(
     const manifest = await readManifest(bundleDirectory);
     const unsupported = whyUnsupported(found, Object.keys(manifest.runtimes));
     if (unsupported !== null) return err(unsupported);
+    if (findVersionGap(found.version ?? '', manifest.version) === 'newer')
+      return err(whyNotOwn(found, manifest.version) ?? '');
     if (found.packaged === true && found.version !== null) {
-      if (found.version === manifest.version) return ok({ version: manifest.version, fresh: false, notes: [] });
+      if (found.version === manifest.version) return ok({ version: manifest.version, found });
       return err(
         `The agent on this host was installed by the package ringmaster-agent. Upgrade that package to ${manifest.version}.`,
       );
@@ -146,12 +168,7 @@ export async function bootstrapAgent(
       );
       before += part.bytes;
     }
-    onProgress('Starting the agent', 1);
-    const done = await connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${programHome}/ringmaster-agent install`);
-    const notes = [...done.stderr.matchAll(NOTE)].map(([, note = '']) => note);
-    if (done.code === 0) return ok({ version: manifest.version, fresh: found.version === null, notes });
-    const failure = lastOutput({ ...done, stderr: done.stderr.replaceAll(NOTE, '') });
-    return err([`Could not install the agent on the host: ${failure}`, ...notes].join('\n'));
+    return ok({ version: manifest.version, found });
   } catch (error) {
     return err(messageOf(error));
   } finally {
@@ -168,20 +185,19 @@ async function runtimeToFetch(found: InstalledAgent, bundleDirectory: string): P
   return manifest?.runtimes[arch] === undefined ? arch : null;
 }
 
-/**
- * Tells whether the bundled version should replace the running one. Only the release before the hyphen has an order, so that an
- * older app does not offer its agent. Pure.
- */
-export function isUpgrade(running: string, bundled: string | null): bundled is string {
-  if (bundled === null || bundled === running) return false;
-  const release = (version: string): string => version.split('-')[0] ?? '';
-  return release(bundled).localeCompare(release(running), 'en', { numeric: true }) >= 0;
+/** Makes a version that is on the host the current one. Resolves to its notes on the host, and rejects with its output. */
+export async function startAgent(connection: SshConnection, version: string): Promise<string[]> {
+  const command = `${AGENT_HOME}/agents/${quote(version)}/ringmaster-agent install`;
+  const done = await connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${command}`);
+  const notes = [...done.stderr.matchAll(NOTE)].map(([, note = '']) => note);
+  if (done.code === 0) return notes;
+  const failure = lastOutput({ ...done, stderr: done.stderr.replaceAll(NOTE, '') });
+  throw new Error([`Could not install the agent on the host: ${failure}`, ...notes].join('\n'));
 }
 
-/** Makes a version that is still on the host the current one again. Rejects with the output of the agent when it fails. */
-export async function returnToAgent(connection: SshConnection, version: string): Promise<void> {
-  const command = `${AGENT_HOME}/agents/${quote(version)}/ringmaster-agent install`;
-  await expectSuccess(connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${command}`), 'install the agent');
+function whyNotOwn({ version }: Pick<InstalledAgent, 'version'>, own: string | null): string | null {
+  const gap = findVersionGap(version ?? '', own ?? '');
+  return whyOtherVersion(version === null || gap === null ? [] : [{ name: 'this host', version, gap }]);
 }
 
 /**
@@ -201,7 +217,7 @@ export function whyNotRemove(
   { foreign, version }: Pick<InstalledAgent, 'foreign' | 'version'>,
   own: string | null,
 ): string | null {
-  if (foreign === null || version === own) return null;
+  if (foreign === null || version === own) return whyNotOwn({ version }, own);
   return `This host is managed by ${foreign.owner}. The installed agent (${version ?? 'unknown'}) is not the version included in this app, and its uninstaller could unmount /etc/pve. Remove the agent manually: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
 }
 

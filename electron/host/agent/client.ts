@@ -1,15 +1,16 @@
 /** The agent of one node, called over the standard input and output of `ringmaster-agent rpc`. */
+import { findVersionGap, VersionMismatch, type VersionGap } from '../../../agent/core/agent-version.ts';
 import { createBirpc } from 'birpc';
 import { nodeStorages, sharedProof, storedVolume } from '../../../agent/core/guests/storages/schemas.ts';
 import { jsonLines } from '../../../agent/os/json-lines.ts';
 import { within } from '../../../agent/os/wait.ts';
 import { carriedMessage } from '../../../agent/core/result.ts';
 import { runSchema } from '../../../agent/core/rolling/stored.ts';
-import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
+import type { AgentApi, AgentEvents, AgentHello, NodeReport } from '../../../agent/rpc/api.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
+import packageFile from '../../../package.json' with { type: 'json' };
 import { runReading } from '../command-scope.ts';
 import type { SshConnection } from '../ssh/connection.ts';
-import { callsOf } from './agent-calls.ts';
 import { AGENT_HOME } from './bootstrap.ts';
 import {
   LimitExceeded,
@@ -36,8 +37,8 @@ type Remote = {
 /** A failed call rejects with an Error whose message can be shown to the user, also when the connection is lost. */
 export interface AgentClient extends Remote {
   readonly greeting: AgentHello;
-  /** Tells whether the agent answers this call. An older one does not know all of them. */
-  can(call: keyof AgentApi): boolean;
+  /** Null for an agent of this release. Any other is asked only for `ALLOWED`, and the other calls reject with VersionMismatch. */
+  readonly gap: VersionGap | null;
   close(): void;
   /** Resolves with the reason when the connection has ended. With LimitExceeded the agent must not be reconnected. */
   readonly closed: Promise<Error>;
@@ -74,8 +75,6 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   removeQDevice: 'long',
   planLiveChange: 'quick',
   changeLive: 'long',
-  installLocalConf: 'long',
-  publishLocalConf: 'long',
   list: 'quick',
   listPage: 'quick',
   read: 'quick',
@@ -141,17 +140,40 @@ const QUICK_CHANGES: readonly string[] = ['resumeRolling', 'abortRolling', 'keep
 export const mayChange = (call: string): boolean =>
   CALLS[call as keyof AgentApi] !== 'quick' || QUICK_CHANGES.includes(call);
 
+/** Every release answers these calls, and its report has the same basic fields. */
+const BASIC: readonly (keyof AgentApi)[] = ['hello', 'watch', 'events'];
+const ALLOWED: Readonly<Record<VersionGap, readonly (keyof AgentApi)[]>> = {
+  newer: BASIC,
+  'too-old': BASIC,
+  older: [
+    ...BASIC,
+    ...(['reportEvery', 'readConf', 'confHistory', 'applyHealth', 'dependents', 'tasks', 'linkHistory'] as const),
+    ...(['list', 'listPage', 'read', 'fileHistory', 'fileVersion', 'setAsideChanges', 'setAsideFile'] as const),
+    ...(['guests', 'guestDetails', 'guestMaterial', 'storages', 'storageContent'] as const),
+    ...(['firewall', 'reaches', 'haState', 'rollingRun'] as const),
+    // An open change blocks the upgrade, so it can still be ended.
+    ...(['confirmConf', 'revertConf', 'confirmFirewall', 'undoFirewall', 'resumeRolling', 'abortRolling'] as const),
+  ],
+};
+
 export const AGENT_SESSION = `exec ${AGENT_HOME}/current/ringmaster-agent rpc`;
 
 export const agentSilentOn = (name: string): string => `The agent on ${name} is not responding.`;
 
 export const AGENT_FAILED_SILENTLY = 'The agent failed without an error message.';
 
-/** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */
+interface AgentOptions {
+  /** Called for every message. */
+  readonly heard?: () => void;
+  /** The version that the agent is compared with. */
+  readonly version?: string;
+}
+
+/** Starts the rpc command of the agent on the host, and checks its version. Rejects with a sentence when that fails. */
 export async function openAgent(
   connection: Pick<SshConnection, 'closed' | 'duringCall' | 'open'>,
   events: AgentEvents,
-  heard: () => void = () => undefined,
+  { heard, version = packageFile.version }: AgentOptions = {},
 ): Promise<AgentClient> {
   const command = await runReading(() => connection.open(AGENT_SESSION));
   let lastOutput = '';
@@ -167,11 +189,13 @@ export async function openAgent(
   };
   const wire = jsonLines(command.stdout, command.stdin, disconnect);
   const parse = wire.deserialize ?? JSON.parse;
-  const rpc = createBirpc<AgentApi, AgentEvents>(ownMethods(events, disconnect), {
+  let readReport = parseReport;
+  const own = ownMethods(events, (report) => readReport(report), disconnect);
+  const rpc = createBirpc<AgentApi, AgentEvents>(own, {
     ...wire,
     // Invalid messages of an agent must not crash the app.
     deserialize: (line: string): unknown => {
-      heard();
+      heard?.();
       try {
         const message = parse(line) as { t?: unknown; a?: unknown } | null;
         if (message !== null && typeof message === 'object' && (message.t !== 'q' || Array.isArray(message.a))) {
@@ -197,26 +221,27 @@ export async function openAgent(
       throw new Error(visibleText(carriedMessage(error) ?? AGENT_FAILED_SILENTLY), { cause: error });
     }
   };
-  const calls = Object.fromEntries(
-    Object.keys(CALLS).map((name) => [name, (...args: unknown[]) => call(name as keyof AgentApi, args)]),
-  ) as Remote;
 
   try {
-    const greeting = await calls.hello();
-    if (greeting.protocol !== AGENT_PROTOCOL) {
-      throw new Error(
-        `The agent on this host (${greeting.version}) uses a different protocol version than this app. Reinstall the agent to update it.`,
-      );
-    }
-    let known = callsOf(greeting, null);
+    const greeting = sanitized(await call('hello', [])) as AgentHello;
+    const gap = findVersionGap(greeting.version, version);
+    const mismatch = gap && new VersionMismatch([{ name: greeting.hostname, version: greeting.version, gap }]);
+    const callIfAllowed = (name: keyof AgentApi, args: unknown[]): Promise<unknown> =>
+      gap === null || ALLOWED[gap].includes(name) ? call(name, args) : Promise.reject(mismatch);
+    const calls = Object.fromEntries(
+      Object.keys(CALLS).map((name) => [name, (...args: unknown[]) => callIfAllowed(name as keyof AgentApi, args)]),
+    ) as Remote;
+    readReport = (given) => {
+      try {
+        return { ...parseReport(given), ...(gap !== null && { versionGap: gap }) };
+      } catch (error) {
+        throw error instanceof LimitExceeded ? error : (mismatch ?? error);
+      }
+    };
     return {
       ...calls,
-      can: (name) => known.includes(name),
-      watch: async () => {
-        const report = parseReport(await calls.watch());
-        known = callsOf(greeting, report);
-        return report;
-      },
+      gap,
+      watch: async () => readReport(await calls.watch()),
       preflightJoin: async (request) => sanitized(await calls.preflightJoin(request)),
       // The arguments are passed on as they came, because JSON would turn a missing one into null.
       preflightAdd: async (...args) => sanitized(await calls.preflightAdd(...args)),
@@ -259,9 +284,13 @@ export async function openAgent(
 
 /**
  * The four calls that an agent may make; without a prototype, so that `toString` and the like cannot be called. Invalid
- * messages, for example of another version, are ignored. An agent that exceeds the limits is disconnected.
+ * messages are ignored. An agent that exceeds the limits is disconnected.
  */
-function ownMethods(events: AgentEvents, disconnect: (reason: Error) => void): AgentEvents {
+function ownMethods(
+  events: AgentEvents,
+  readReport: (given: unknown) => NodeReport,
+  disconnect: (reason: Error) => void,
+): AgentEvents {
   const ignoringInvalid = (work: () => void): void => {
     try {
       work();
@@ -271,13 +300,10 @@ function ownMethods(events: AgentEvents, disconnect: (reason: Error) => void): A
     }
   };
   const own: AgentEvents = {
-    report: (report) => ignoringInvalid(() => events.report(parseReport(report))),
+    report: (report) => ignoringInvalid(() => events.report(readReport(report))),
     event: (entry) => ignoringInvalid(() => events.event(parseEvent(entry))),
     step: (operation, step) => ignoringInvalid(() => events.step(String(operation), parseStep(step))),
     treeChanged: (path) => ignoringInvalid(() => events.treeChanged(String(path))),
   };
   return Object.assign(Object.create(null) as AgentEvents, own);
 }
-
-export const agentTooOldForStorage = (node: string): string =>
-  `The agent on ${node} is too old for this page. Upgrade it.`;

@@ -1,4 +1,7 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
+import type { UpgradePlan } from '../../../agent/core/agent-upgrade/plan.ts';
+import type { DependentAnswer } from '../../../agent/core/changes/dependents/change.ts';
+import type { VersionGap } from '../../../agent/core/agent-version.ts';
 import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
 import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/api.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
@@ -98,11 +101,16 @@ export type AgentState =
   | { readonly kind: 'absent' }
   /** `fraction` is from 0 to 1. */
   | { readonly kind: 'installing'; readonly doing: string; readonly fraction: number }
-  /** `upgrade`: the version that this app would install in its place; missing when there is none. */
-  | { readonly kind: 'running'; readonly version: string; readonly upgrade?: string }
+  /** `upgrade`: the version that this app would install in its place; missing when there is none. `gap`: it is of another release. */
+  | { readonly kind: 'running'; readonly version: string; readonly upgrade?: string; readonly gap?: VersionGap }
   | { readonly kind: 'failed'; readonly reason: string }
   /** The app ignores the agent's reports, because they are larger than any real cluster's. */
   | { readonly kind: 'refused'; readonly reason: string };
+
+export interface AgentUpgradePlan extends Pick<UpgradePlan, 'needsConsent' | 'sentences'> {
+  /** Empty when no agent can be asked. */
+  readonly dependents: readonly DependentAnswer[];
+}
 
 export type { AdoptedManager };
 
@@ -272,6 +280,8 @@ export interface HostCalls {
 
   installAgent(hostId: string): Promise<{ operation: string }>;
   uninstallAgent(hostId: string): Promise<{ operation: string }>;
-  /** Upgrades the agents of a cluster to the version of this app, one node after the other. */
-  upgradeAgents(clusterId: string): Promise<{ operation: string }>;
+  /** Says how `upgradeAgents` would proceed, and changes nothing. Rejects with the reason when it would be refused. */
+  planAgentUpgrade(clusterId: string): Promise<AgentUpgradePlan>;
+  /** Upgrades the agents of a cluster to the version of this app. `allowsQuorumLoss`: the answer to `needsConsent` of the plan. */
+  upgradeAgents(clusterId: string, allowsQuorumLoss?: boolean): Promise<{ operation: string }>;
 }

@@ -1,7 +1,6 @@
 /** The calls about guests, their screens and their images. */
 import * as z from 'zod';
 import { RESERVE } from '../../../agent/core/guests/storages/receive-script.ts';
-import { agentTooOldForStorage } from '../agent/client.ts';
 import { changeHostGuests, listHostGuests } from '../drivers/agent/single-host.ts';
 import { requireFeature, unavailableMessage } from '../drivers/capabilities.ts';
 import type { DriverContext, Features, Method } from '../drivers/driver.ts';
@@ -231,8 +230,7 @@ export const guestCalls = {
       const storage = storages.find((one) => one.id === image.storage);
       if (storage === undefined) throw new Error(`${node} has no storage ${image.storage}.`);
       const { content = 'iso' } = image;
-      const folder = content === 'iso' ? storage.isoFolder : storage.folders?.[content];
-      if (folder === undefined) throw new Error(agentTooOldForStorage(node));
+      const folder = content === 'iso' ? storage.isoFolder : storage.folders[content];
       if (image.size + RESERVE > storage.free)
         throw new Error(`The storage ${storage.id} on ${node} does not have enough free space for this file.`);
       return uploads.begin(sshOfNode(fleet, clusterId, node, node), folder, image);

@@ -130,8 +130,13 @@ export const hostCalls = {
     permission: 'uninstall-agent',
     run: starts(uninstallAgent),
   },
-  upgradeAgents: {
+  planAgentUpgrade: {
     input: z.tuple([id]),
+    permission: 'always',
+    run: byFeature('agentUpgrade', (feature) => feature.planAgentUpgrade),
+  },
+  upgradeAgents: {
+    input: z.tuple([id, z.boolean().optional()]),
     permission: 'upgrade-agents',
     run: starts(byFeature('agentUpgrade', (feature) => feature.upgradeAgents)),
   },

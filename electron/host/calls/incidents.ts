@@ -64,7 +64,7 @@ export const checkupCalls = {
       fleet.reassess();
       changed();
       // Our agent stores it too, for "pvecm status". Without quorum that fails, and only this computer knows of it.
-      const writer = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('acknowledge'));
+      const writer = fleet.reachableMembers(clusterId)[0];
       if (fleet.refusal(clusterId) === null) await writer?.client?.acknowledge(events).catch(() => undefined);
       // The findings of a health check count until the next one.
       const { news = [] } = checkups.stateOf(fleet.cluster(clusterId)).last ?? {};

@@ -138,7 +138,10 @@ export interface Features {
     readonly moveEngine: Starts<'moveEngine'>;
     readonly restartEngine: Starts<'restartEngine'>;
   };
-  readonly agentUpgrade: { readonly upgradeAgents: Starts<'upgradeAgents'> };
+  readonly agentUpgrade: {
+    readonly planAgentUpgrade: Answers<'planAgentUpgrade'>;
+    readonly upgradeAgents: Starts<'upgradeAgents'>;
+  };
   /** A rolling update or reboot is led by the nodes, or by the app through `edge`. */
   readonly rolling: { readonly ledBy: 'nodes' } | { readonly ledBy: 'app'; readonly edge: Method<[], RollingEdge> };
   readonly shutdown: {

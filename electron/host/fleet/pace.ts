@@ -43,7 +43,7 @@ export const paceOf = (window: Window): Pace => (window.isUnwatched() ? UNWATCHE
 
 /** Asks one agent whether it lives, and tells it how often to report. */
 export class AgentPulse {
-  readonly #client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>;
+  readonly #client: Pick<AgentClient, 'hello' | 'reportEvery'>;
   readonly #window: Window;
   readonly #canHang: boolean;
   #pace = WATCHED;
@@ -55,7 +55,7 @@ export class AgentPulse {
   #counted = { quietMs: 0, atMs: Date.now() };
 
   /** A simulated host cannot hang. It is quiet only while the clock of the demo stands still. */
-  constructor(client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>, window: Window, canHang = true) {
+  constructor(client: Pick<AgentClient, 'hello' | 'reportEvery'>, window: Window, canHang = true) {
     this.#client = client;
     this.#window = window;
     this.#canHang = canHang;
@@ -84,8 +84,7 @@ export class AgentPulse {
     this.#counted = { quietMs: this.quietMs, atMs: Date.now() };
     this.#dueMs = Date.now() + askEveryMs;
     const ignore = (): void => undefined;
-    if (this.#pace !== this.#paceBefore && this.#client.can('reportEvery'))
-      this.#client.reportEvery(reportMs).catch(ignore);
+    if (this.#pace !== this.#paceBefore) this.#client.reportEvery(reportMs).catch(ignore);
     else if (this.#canHang && this.quietMs >= askAfterMs) this.#client.hello().catch(ignore);
     this.#timer = setTimeout(() => this.beat(), askEveryMs);
   }

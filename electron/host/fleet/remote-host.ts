@@ -1,4 +1,5 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
+import { isUpgrade } from '../../../agent/core/agent-version.ts';
 import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
@@ -7,7 +8,7 @@ import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginState, SecretQuestion } from '../api.ts';
-import { detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
+import { detectAgent, readManifest, startAgent } from '../agent/bootstrap.ts';
 import { agentSilentOn, openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
@@ -249,9 +250,9 @@ export class RemoteHost {
     return this.#replaceAgent((ssh) => installBundledAgent(ssh, this.#options, tell));
   }
 
-  /** Goes back to a version of the agent that is still there, and waits until it answers. Rejects with the reason. */
-  async returnToAgent(version: string): Promise<void> {
-    await this.#replaceAgent((ssh) => returnToAgent(ssh, version));
+  /** Switches to a version of the agent that is on the host, and waits until it answers. Otherwise like `install`. */
+  startAgent(version: string): Promise<readonly string[]> {
+    return this.#replaceAgent((ssh) => startAgent(ssh, version));
   }
 
   async #replaceAgent<Done>(replace: (ssh: SshConnection) => Promise<Done>): Promise<Done> {
@@ -479,9 +480,11 @@ export class RemoteHost {
         step: (operation, step) => events.step(operation, step),
         treeChanged: (path) => events.treeChanged(path),
       },
-      () => {
-        this.heardMs = Date.now();
-        this.#pulse?.heard();
+      {
+        heard: () => {
+          this.heardMs = Date.now();
+          this.#pulse?.heard();
+        },
       },
     );
     this.#pulse = new AgentPulse(client, this.#options, !this.simulated);
@@ -493,7 +496,8 @@ export class RemoteHost {
       this.agent = {
         kind: 'running',
         version,
-        ...(!this.simulated && isUpgrade(version, bundled) && { upgrade: bundled }),
+        ...(client.gap !== null && { gap: client.gap }),
+        ...(!this.simulated && bundled !== null && isUpgrade(version, bundled) && { upgrade: bundled }),
       };
       this.#takeReport(report, false);
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);

@@ -1,6 +1,6 @@
 /**
  * The history of links and load for the page. A node with our agent keeps its own. For the others the app records it while it runs. It
- * records the load of all, because an older agent keeps none, and no other node knows that of a dead one.
+ * records the load of all, because no other node knows that of a dead one.
  */
 import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
@@ -34,7 +34,7 @@ interface Recorded {
   hasLinks: boolean;
 }
 
-const keepsItsOwn = ({ client }: RemoteHost): boolean => client?.can('linkHistory') === true;
+const keepsItsOwn = ({ client }: RemoteHost): boolean => client !== null;
 
 /** The recorder knows a reading that it has seen by its identity. Corosync's statistics are read less often than a host reports. */
 const knetPaths = new WeakMap<object, LinkReading['paths']>();
@@ -159,7 +159,7 @@ export class LinkHistories {
   async #seriesOf({ hostId }: ClusterMember, query: SeriesQuery): Promise<NodeSeries | null> {
     if (hostId === null) return null;
     const host = this.#fleet.host(hostId);
-    if (host.client !== null && keepsItsOwn(host))
+    if (host.client !== null)
       return host.reachable ? withinOr(host.client.linkHistory(query), ANSWER_MS, null).catch(() => null) : null;
     const kept = this.#ofApp(hostId);
     if (kept === null) return host.answers ? seriesOf([], query, 0) : null;

@@ -1,4 +1,5 @@
 /** Follows the rolling updates and reboots of clusters with our agent, whose nodes lead them. */
+import { memberOf } from '../drivers/agent/members.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../agent/core/counted.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
@@ -79,12 +80,7 @@ export class NodeLedRuns {
   }
 
   #agent(clusterId: string): AgentClient {
-    const { name } = this.#fleet.cluster(clusterId);
-    const clients = this.#fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
-    if (clients.length === 0) throw new Error(noMemberReachable(name));
-    const able = clients.find((client) => client.can('rollingRun'));
-    if (able === undefined) throw new Error(`The agents in ${name} are too old for a rolling update. Upgrade them.`);
-    return able;
+    return memberOf(this.#fleet, clusterId);
   }
 
   #entryOf(clusterId: string): Entry {

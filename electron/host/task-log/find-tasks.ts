@@ -46,10 +46,6 @@ async function ask(
 ): Promise<{ tasks: readonly Task[]; reason: string | null }> {
   let reason = `The task log of ${name} is unavailable: none of its hosts can be reached.`;
   for (const agent of agents) {
-    if (!agent.can('tasks')) {
-      reason = `${name} has no task log yet: its agent is too old. Upgrade it.`;
-      continue;
-    }
     try {
       return { tasks: await agent.tasks(query), reason: null };
     } catch (error) {

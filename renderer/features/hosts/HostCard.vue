@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Download, RefreshCw } from '@lucide/vue';
 import { computed, onMounted, useTemplateRef, watch } from 'vue';
+import { whyOtherVersion } from '../../../agent/core/agent-version.ts';
 import type { HostView } from '../../../electron/host/api.ts';
 import { useNow } from '../../shared/design/environment.ts';
 import { route } from '../../shared/routing/route.ts';
@@ -54,6 +55,13 @@ const failedServices = computed(() =>
 
 const install = (): Promise<boolean> => installAgent(host);
 const retry = (): Promise<boolean> => connectNow(host);
+
+const otherVersion = computed(() => {
+  const { agent } = host;
+  return agent.kind === 'running' && agent.gap !== undefined
+    ? whyOtherVersion([{ name: host.host.name, version: agent.version, gap: agent.gap }])
+    : null;
+});
 </script>
 
 <template>
@@ -170,6 +178,12 @@ const retry = (): Promise<boolean> => connectNow(host);
     <div v-else-if="connected && host.agent.kind === 'failed'" class="next row-3">
       <p class="fills breaks">{{ host.agent.reason }}</p>
       <Button size="s" :icon="Download" @click="install()">Reinstall the agent</Button>
+    </div>
+    <div v-else-if="connected && otherVersion !== null" class="next row-3" data-testid="other-version">
+      <p class="fills breaks">{{ otherVersion }}</p>
+      <Button v-if="host.agent.kind === 'running' && host.agent.upgrade" size="s" :icon="Download" @click="install()">
+        Upgrade the agent
+      </Button>
     </div>
     <div v-else-if="connected && host.agent.kind === 'installing'" class="next row-3">
       <p>{{ host.agent.doing }}</p>

@@ -1,32 +1,26 @@
 <script setup lang="ts">
-import { computed, ref } from 'vue';
-import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
-import type { ClusterView } from '../../../electron/host/api.ts';
-import AskedDependents from '../apply/AskedDependents.vue';
+import { computed, ref, shallowRef } from 'vue';
+import type { AgentUpgradePlan, ClusterView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
-import MayStop from '../may-stop/MayStop.vue';
-import { factsOf } from '../may-stop/facts-of.ts';
+import { useCall } from '../../shared/connection/call.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
+import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
+import Loading from '../../shared/ui/Loading.vue';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 
-/** The nodes with an older agent, what waits for their upgrade, and the button for it. Nothing when there are none. */
+/** Names the nodes whose agent this app can upgrade, and offers the upgrade with its plan. Empty without such a node. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
 const drawer = useDrawer();
 
 const older = computed(() =>
-  cluster.members.flatMap(({ name, nodeId, hostId }) => {
-    const host = fleet.host(hostId);
-    return host?.agent.kind === 'running' && host.agent.upgrade !== undefined
-      ? [{ name, nodeId, report: host.report }]
-      : [];
+  cluster.members.flatMap(({ name, hostId }) => {
+    const agent = fleet.host(hostId)?.agent;
+    return agent?.kind === 'running' && agent.upgrade !== undefined ? { name, gap: agent.gap } : [];
   }),
-);
-/** The first release has no log of tasks and removes one node at a time. It does not report `trouble` either. */
-const hasFirstRelease = computed(() =>
-  older.value.some(({ report }) => report !== null && report.trouble === undefined),
 );
 const isRunning = computed(() =>
   fleet.operations.some(
@@ -34,44 +28,45 @@ const isRunning = computed(() =>
   ),
 );
 
-/** The upgrade would end at this node, because its engine may not restart now. */
-const obstacle = computed(() => {
-  const known = { cluster, guests: null, operations: [], details: null };
-  return older.value.find(({ nodeId }) => mayStop(factsOf(known, nodeId, 'pause')).answer === 'no');
-});
-
 const isAsking = ref(false);
-const upgrade = async (): Promise<void> => drawer.follow(await backend.upgradeAgents(cluster.id));
+const plan = shallowRef<AgentUpgradePlan | null>(null);
+const { error, run } = useCall();
+
+function ask(): void {
+  isAsking.value = true;
+  plan.value = null;
+  void run(async () => {
+    plan.value = await backend.planAgentUpgrade(cluster.id);
+  });
+}
+
+const upgrade = async (): Promise<void> =>
+  drawer.follow(await backend.upgradeAgents(cluster.id, plan.value?.needsConsent === true));
 </script>
 
 <template>
   <section v-if="older.length > 0" class="panel" aria-label="Upgrade" data-testid="upgrade">
     <h3 class="title-m">Upgrade</h3>
     <p>An agent upgrade is available for {{ older.map(({ name }) => name).join(', ') }}.</p>
-    <p v-if="hasFirstRelease" class="muted">
-      Until these nodes are upgraded, their tasks are missing from the task log, and nodes can only be removed one at a
-      time.
+    <p v-if="older.some(({ gap }) => gap !== undefined)" class="muted">
+      Until then, this app changes nothing else in the cluster.
     </p>
-    <template v-if="obstacle !== undefined && !isRunning">
-      <p>
-        The upgrade would stop at {{ obstacle.name }}, because its cluster engine cannot be restarted safely right now.
-      </p>
-      <MayStop :key="obstacle.nodeId" :cluster-id="cluster.id" :node-id="obstacle.nodeId" kind="pause" />
-    </template>
-    <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="isAsking = true">Upgrade all nodes…</Button>
+    <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="ask()">Upgrade all nodes…</Button>
     <ActionDialog
       v-if="isAsking"
       :title="`Upgrade the nodes of ${cluster.name}?`"
       action="Upgrade all nodes"
       action-test-id="upgrade-confirm"
       :act="upgrade"
+      :disabled="plan === null"
       @close="isAsking = false"
     >
-      <p>
-        The agent is upgraded on one node at a time. Each node leaves the cluster for a few seconds. Its guests keep
-        running, and /etc/pve stays writable on the other nodes.
-      </p>
-      <AskedDependents :cluster-id="cluster.id" change="upgrade" />
+      <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
+      <Loading v-else-if="plan === null" text="Checking the cluster" />
+      <template v-else>
+        <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
+        <DependentAnswers v-if="plan.dependents.length > 0" :answers="plan.dependents" />
+      </template>
     </ActionDialog>
   </section>
 </template>

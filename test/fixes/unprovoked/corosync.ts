@@ -33,6 +33,12 @@ export const UNPROVOKED: readonly Unprovoked[] = [
     source: 'Corosync 3.2.0, totem_get_crypto and totem_config_read in exec/totemconfig.c',
   })),
   {
+    fault: 'agent-version',
+    reason:
+      'The test hosts have the present agent. test/node/installation upgrades the agents of all releases in a lab.',
+    source: 'the agents of the releases in build/releases.ts',
+  },
+  {
     fault: 'newer-version',
     reason: 'No newer releases exist than the tested ones, and the note asks for no change of the cluster.',
     source: 'the versions of Debian testing and of Proxmox VE 9.3',

@@ -6,6 +6,7 @@ import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { project, versionOf } from '../../../build/project.ts';
 import { buildAgentBundle } from '../../../build/agent-bundle.ts';
 import { bootstrapAgent, removeAgent } from '../../../electron/host/agent/bootstrap.ts';
 import type { SshConnection } from '../../../electron/host/ssh/connection.ts';
@@ -76,7 +77,10 @@ describe('the agent on a bare node', { skip: whyNoLab }, () => {
     const bytes = readFileSync(file);
     bytes[1000] = (bytes[1000] ?? 0) ^ 1;
     writeFileSync(file, bytes);
-    writeFileSync(join(damaged, 'manifest.json'), JSON.stringify({ ...manifest, version: '0.1.0-damaged0' }));
+    writeFileSync(
+      join(damaged, 'manifest.json'),
+      JSON.stringify({ ...manifest, version: `${versionOf(project)}-damaged0` }),
+    );
     const before = await pidOfPmxcfs();
     const { outcome } = await bootstrap(damaged);
     assert.ok(!outcome.ok && /damaged|hash|checksum|sha256/i.test(outcome.error), JSON.stringify(outcome));
@@ -96,7 +100,7 @@ describe('the agent on a bare node', { skip: whyNoLab }, () => {
     execFileSync('tar', ['-xzf', file, '-C', unpacked]);
     appendFileSync(join(unpacked, 'agent.mjs'), '// one line more\n');
     const inner = join(unpacked, 'manifest.json');
-    const version = '0.1.0-0123abcd';
+    const version = `${versionOf(project)}-0123abcd`;
     writeFileSync(inner, JSON.stringify({ ...(JSON.parse(readFileSync(inner, 'utf8')) as object), version }));
     execFileSync('tar', ['-czf', file, '-C', unpacked, '.']);
     const bytes = readFileSync(file);

@@ -6,6 +6,10 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { project, versionOf } from '../../../build/project.ts';
+
+export const OTHER_VERSION = `${versionOf(project)}-other`;
+export const BROKEN_VERSION = `${versionOf(project)}-broken`;
 
 /** Seconds that the guard of an upgrade gives to its leader, and then to the node (build/units/upgrade-guard.sh). */
 interface GuardTimes {
@@ -14,11 +18,12 @@ interface GuardTimes {
 }
 
 /** Makes a copy of the agent in `folder` that works like the original. Returns the path of the copy. */
-export const otherAgent = (bundle: string, folder: string): string => changed(bundle, folder, '0.1.0-other', {});
+export const otherAgent = (bundle: string, folder: string, version = OTHER_VERSION): string =>
+  changed(bundle, folder, version, {});
 
 /** Makes a broken copy of the agent: its pmxcfs exits at once on `hostname`. To save time, its `pvecm upgrade` gives up after 20 s. */
 export const brokenAgent = (bundle: string, folder: string, hostname: string, guard?: GuardTimes): string =>
-  changed(bundle, folder, '0.1.0-broken', {
+  changed(bundle, folder, BROKEN_VERSION, {
     'agent.mjs': (text) => `import { hostname as ownName } from 'node:os';
 if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1);\n${text}`,
     'commands.js': withShortWait,
@@ -27,10 +32,9 @@ if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1)
 
 /** Patches `pvecm upgrade` to wait 20 s for a node instead of 90 s. Throws if it cannot find the 90 s timeout in the code. */
 function withShortWait(program: string): string {
-  const [, name] =
-    /(\w+), `\$\{\w+\} did not come back online`/.exec(program) ?? assert.fail('the agent has no such wait');
-  assert.ok(program.includes(` ${name} = 9e4;`), 'the agent does not wait for 90 s');
-  return program.replace(` ${name} = 9e4;`, ` ${name} = 2e4;`);
+  const wait = /\b(AGENT_RETURN_MS = )9e4\b/;
+  assert.ok(wait.test(program), 'the agent does not wait for 90 s');
+  return program.replace(wait, (_, name: string) => `${name}2e4`);
 }
 
 /** Maps the path of a file in program.tar.gz to a function that changes its text. */

@@ -3,13 +3,12 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { AgentPulse } from '../../../electron/host/fleet/pace.ts';
 
-function watched(context: TestContext, isCurrent: boolean, canHang = true) {
+function watched(context: TestContext, canHang = true) {
   context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const state = { isHidden: false, isAlive: true, calls: [] as string[] };
-  const greeting = { protocol: 2, version: '', hostname: '', pid: 0 };
+  const greeting = { version: '', hostname: '' };
   const pulse = new AgentPulse(
     {
-      can: () => isCurrent,
       hello: async () => (state.calls.push('hello'), greeting),
       reportEvery: async (ms) => void state.calls.push(`report every ${ms}`),
     },
@@ -26,7 +25,7 @@ function watched(context: TestContext, isCurrent: boolean, canHang = true) {
 }
 
 test('a visible window asks an idle agent every two seconds, and notices a dead one within five', (context) => {
-  const { pass, pulse, state } = watched(context, true);
+  const { pass, pulse, state } = watched(context);
   state.isAlive = false;
   for (let second = 0; second < 20; second += 1) {
     const asked = state.calls.length;
@@ -41,7 +40,7 @@ test('a visible window asks an idle agent every two seconds, and notices a dead 
 });
 
 test('a hidden window slows the reports, and asks only an agent that misses one', (context) => {
-  const { pass, pulse, state } = watched(context, true);
+  const { pass, pulse, state } = watched(context);
   pass(2);
   state.isHidden = true;
   pass(60);
@@ -55,7 +54,7 @@ test('a hidden window slows the reports, and asks only an agent that misses one'
 });
 
 test('an agent has a second to answer when the window is shown again', (context) => {
-  const { pass, pulse, state } = watched(context, true);
+  const { pass, pulse, state } = watched(context);
   state.isHidden = true;
   pass(10);
   state.isAlive = false;
@@ -69,7 +68,7 @@ test('an agent has a second to answer when the window is shown again', (context)
 });
 
 test('a pause of the app is no silence of the agent, and a dead agent is noticed after it', (context) => {
-  const { pass, pulse, state } = watched(context, true);
+  const { pass, pulse, state } = watched(context);
   pass(2);
   state.isAlive = false;
   context.mock.timers.setTime(Date.now() + 3_600_000);
@@ -82,15 +81,8 @@ test('a pause of the app is no silence of the agent, and a dead agent is noticed
 });
 
 test('a simulated agent is neither asked nor silent while its thread is starved', (context) => {
-  const { pass, pulse, state } = watched(context, true, false);
+  const { pass, pulse, state } = watched(context, false);
   state.isAlive = false;
   pass(60);
   assert.deepEqual([pulse.isSilent, pulse.quietMs, state.calls], [false, 0, []]);
-});
-
-test('an older agent gets no call that it lacks', (context) => {
-  const { pass, state } = watched(context, false);
-  state.isHidden = true;
-  pass(10);
-  assert.deepEqual(state.calls, []);
 });

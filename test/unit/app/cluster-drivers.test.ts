@@ -1,7 +1,6 @@
 /** Tests that a driver does what it says it can do, and that the app knows which calls an agent answers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { callsOf } from '../../../electron/host/agent/agent-calls.ts';
 import type { BackendApi, ClusterState, ClusterType } from '../../../electron/host/api.ts';
 import type { CallContext } from '../../../electron/host/calls/call.ts';
 import { unguardedApi } from '../../../electron/host/calls/guarded-api.ts';
@@ -26,7 +25,7 @@ const CALLS: Record<
   liveChange: ['planLiveChange', 'changeLive'],
   addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
   engine: ['planMove', 'moveEngine', 'restartEngine'],
-  agentUpgrade: ['upgradeAgents'],
+  agentUpgrade: ['planAgentUpgrade', 'upgradeAgents'],
   shutdown: ['planShutdown', 'shutDownCluster'],
   firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
   bridges: ['planBridge', 'createBridge'],
@@ -101,13 +100,4 @@ test('a cluster without leftovers or guests answers with empty lists', async () 
   const { guests, missing } = await api.guests('prod');
   assert.deepEqual(guests, []);
   assert.match(missing.join(), /guests only on Proxmox VE/);
-});
-
-test('an agent answers the calls in its greeting, or else those of its release', () => {
-  assert.deepEqual(callsOf({ calls: ['hello', 'tasks'] }, { guestsWaiting: null }), ['hello', 'tasks']);
-  const first = callsOf({}, {});
-  const second = callsOf({}, { guestsWaiting: null });
-  assert.ok(first.includes('list') && second.includes('list'));
-  for (const later of ['listPage', 'guests', 'firewall', 'haState', 'tasks'])
-    assert.deepEqual([first.includes(later), second.includes(later)], [false, true], later);
 });

@@ -53,7 +53,7 @@ test('the app records the load of a node whose agent keeps only links, and has i
     reachable: true,
     reportedMs: 1,
     report: { load: { cpu, memoryUsed: 1, memoryTotal: 4 } },
-    client: { can: () => true, linkHistory: async () => series } as object | null,
+    client: { linkHistory: async () => series } as object | null,
   });
   const hosts = { one: hostOf(0.5), two: hostOf(0.9) };
   const members = Object.keys(hosts).map((name, at) => ({ name, hostId: name, nodeId: at + 1 }));

@@ -18,7 +18,7 @@ const BLOCKED_BY: Readonly<Record<Action, readonly Obstacle[] | 'its host'>> = {
   'rename-cluster': ['change', 'offline', 'quorum'],
   'move-engine': ['change', 'offline', 'quorum'],
   'restart-engine': ['change', 'offline'],
-  'upgrade-agents': ['change', 'offline', 'quorum'],
+  'upgrade-agents': ['change'],
   dissolve: ['change', 'offline', 'quorum'],
   join: ['change', 'quorum'],
   'remove-node': ['change'],
@@ -104,6 +104,22 @@ for (const type of ['agent', 'proxmox', 'pcs'] satisfies RealType[]) {
       assert.deepEqual(listRefused(state, 'read-only-mode'), supported);
       assert.equal(codeOf(state, 'install-agent', { id: 'prod-2' }), 'read-only-mode');
     });
+
+    for (const gap of type === 'agent' ? (['older', 'too-old', 'newer'] as const) : [])
+      test(`are refused beside a node whose agent is ${gap}, except the upgrade and the end of a change`, () => {
+        const agent = { kind: 'running', version: '0.5.0-a', gap } as const;
+        const state = {
+          ...healthy,
+          hosts: healthy.hosts.map((host) => (host.id === 'prod-2' ? { ...host, agent } : host)),
+        };
+        const refused = listRefused(state, 'other-version');
+        assert.deepEqual(
+          supported.filter((action) => !refused.includes(action)),
+          ['upgrade-agents', 'continue-rolling', 'start-cluster', 'end-change', 'retry'],
+        );
+        assert.equal(codeOf(state, 'edit-files', { id: 'prod-1' }), 'other-version');
+        assert.equal(codeOf(state, 'install-agent', { id: 'prod-2' }), null);
+      });
 
     test('are all refused in a capture', () => {
       const { clusters, hosts } = withCluster(healthy, ({ capabilities }) => ({

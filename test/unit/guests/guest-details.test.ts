@@ -105,23 +105,7 @@ test('Proxmox VE keeps pending changes in a section, which is no snapshot, and a
   });
 });
 
-test('an older agent is not asked for what it would ignore, and this one refuses what it does not know', async () => {
-  const client = { can: (call: string) => call !== 'guestDetails', guests: async () => [inventedGuest(100)] };
-  const host = { id: 'h1', answers: true, entry: { name: 'pve1' }, report: null, client };
-  const context = { fleet: { hosts: () => [{ id: 'h1', clusterId: null }], host: () => host } };
-  const clone = { node: 'pve1', target: 'pve1', name: 'b', full: true, set: {}, resize: null, start: false };
-  for (const request of [{ kind: 'template' }, { kind: 'snapshot' }, { kind: 'rollback' }, { kind: 'clone', ...clone }])
-    await assert.rejects(
-      Reflect.apply(changeGuests, null, [context, 'h1', { vmid: 100, ...request }]),
-      /The agent on pve1 is too old/,
-    );
-  client.can = () => true;
-  client.guests = async () => [inventedGuest(100, { obstacles: undefined })];
-  for (const request of [{ kind: 'reboot' }, { kind: 'change', set: {}, remove: [], expected: { scsi1: null } }])
-    await assert.rejects(
-      Reflect.apply(changeGuests, null, [context, 'h1', { vmid: 100, ...request }]),
-      /The agent on pve1 is too old for this/,
-    );
+test('the agent refuses a request that it does not know', async () => {
   for (const kind of ['hibernate', 'toString'])
     await assert.rejects(
       Reflect.apply(carryOut, null, [{}, { node: 'pve1' }, { kind, vmid: 100 }, {}]),

@@ -95,4 +95,5 @@ test('an agent of another version is not told to remove itself from a host of Pr
   assert.match(whyNotRemove({ foreign, version: '0.1.0-old' }, '0.1.0-new') ?? '', /Remove the agent manually/);
   assert.equal(whyNotRemove({ foreign, version: '0.1.0-new' }, '0.1.0-new'), null);
   assert.equal(whyNotRemove({ foreign: null, version: '0.1.0-old' }, '0.1.0-new'), null);
+  assert.match(whyNotRemove({ foreign: null, version: '0.5.0-a' }, '0.6.0-b') ?? '', /is older than this version/);
 });

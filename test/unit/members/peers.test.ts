@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { datacenterValue, isInNetwork, readMigration } from '../../../agent/core/conf/datacenter.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import type { EngineStatus, LinkStatus } from '../../../agent/core/engine/engine.ts';
-import { ABILITIES, ownGreeting, readGreeting } from '../../../agent/node/peers/greeting.ts';
+import { findIncompatible, ownGreeting, readGreeting } from '../../../agent/node/peers/greeting.ts';
 import { waysTo } from '../../../agent/node/peers/peers.ts';
 
 const addresses = [0, 1, 2].map((link) => ({ link, address: `10.0.${link}.2` }));
@@ -38,9 +38,14 @@ test('a node without a name is found by its id or its first address', () => {
     assert.deepEqual(waysTo(word, status(null, 'up'), null), { name: null, addresses: ['10.0.0.2'] });
 });
 
-test('a greeting may say more than this agent knows, and any other line is none', () => {
-  assert.deepEqual(readGreeting(ownGreeting('1')), new Set(ABILITIES));
-  assert.deepEqual(readGreeting('{"abilities":["later"],"more":1}'), new Set(['later']));
+test('the greeting of every release tells whether the two agents can work together', () => {
+  const gapTo = (line: string) => findIncompatible('pve2', readGreeting(line) ?? assert.fail(line), '0.6.0-a')?.gap;
+  assert.equal(gapTo(ownGreeting('0.6.0-b')), undefined);
+  assert.equal(gapTo('{"version":"0.5.0-b","abilities":[]}'), undefined);
+  assert.equal(gapTo('{"version":"0.4.0-b","abilities":[]}'), 'too-old');
+  assert.equal(gapTo('0.1.0-9c1eee81'), 'too-old');
+  assert.equal(gapTo('{"version":"0.7.0-b","oldestCompatible":"0.6.0"}'), undefined);
+  assert.equal(gapTo('{"version":"0.8.0-b","oldestCompatible":"0.7.0"}'), 'newer');
   for (const line of ['', 'sh: 1: ringmaster-agent: not found', '{}']) assert.equal(readGreeting(line), null);
 });
 

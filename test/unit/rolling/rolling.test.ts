@@ -7,7 +7,6 @@ import { after, describe, test } from 'node:test';
 import { setImmediate as tick } from 'node:timers/promises';
 import { Command } from 'commander';
 import { writableConf } from '../../../agent/changes/edit-conf/writable-conf.ts';
-import { askStart } from '../../../agent/changes/rolling/ask-start.ts';
 import { readLease, watchRun, writeLease } from '../../../agent/changes/rolling/leadership.ts';
 import { addRollingCommands } from '../../../agent/cli/rolling/pvecm-rolling.ts';
 import type { EngineStatus, MemberStatus } from '../../../agent/core/engine/engine.ts';
@@ -235,26 +234,6 @@ describe('a node with a root of its own', () => {
     const software = await askByShell(shells, { kind: 'software', node: 'pve1' });
     assert.match(JSON.stringify(software), /"byHand":"This node does not use apt/);
     await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, PAUSED), /does not use apt/);
-  });
-
-  test('with an older agent, which cannot check a start, is asked for the volumes of the guest', async () => {
-    const { ports, tree } = memoryNode('pve1');
-    tree?.set('storage.cfg', `dir: own\n\tpath ${root}\n`);
-    tree?.set('nodes/pve1/qemu-server/100.conf', 'ide2: own:iso/a.iso,media=cdrom\nunused0: own:100/gone.raw\n');
-    const asked = (can: boolean): Promise<string | null> => {
-      const part = { can: () => can, calls: { checkStart: async () => 'the newer agent says no' } };
-      return askStart({
-        node: 'pve1',
-        vmid: 100,
-        tree: ports.tree,
-        part,
-        shell: (script) => shells.run('pve1', script, 0),
-      });
-    };
-    assert.equal(await asked(false), `${root}/template/iso/a.iso does not exist on pve1`);
-    mkdirSync(join(root, 'template/iso'), { recursive: true });
-    writeFileSync(join(root, 'template/iso/a.iso'), '');
-    assert.deepEqual([await asked(false), await asked(true)], [null, 'the newer agent says no']);
   });
 
   test('tells how its update has ended', async () => {

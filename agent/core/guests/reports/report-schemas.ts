@@ -156,8 +156,8 @@ export const foundStorage = z.object({
   total: amount,
   /** The folder for images that are uploaded. */
   isoFolder: path.startsWith('/'),
-  /** The folders for other uploads. Missing from older agents. */
-  folders: z.object({ import: path.startsWith('/'), vztmpl: path.startsWith('/') }).optional(),
+  /** The folders for other uploads. */
+  folders: z.object({ import: path.startsWith('/'), vztmpl: path.startsWith('/') }),
 });
 
 export const guestMaterial = z.object({

@@ -1,4 +1,5 @@
 /** Every fault that the checks and rules know. To add one, put its entry into the file of its subject. */
+import { AGENT_VERSION } from './agent-version.ts';
 import { READ_ONLY } from '../checks/configuration.ts';
 import { MANAGEMENT_FAULTS } from '../checks/management.ts';
 import { HA_NOT_ENABLED, NOT_ENABLED } from '../checks/reboot.ts';
@@ -80,6 +81,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...KEY_FAULTS,
   ...VERSION_FAULTS,
   NEWER_VERSION,
+  AGENT_VERSION,
   ...LINK_FAULTS,
   ...DIAGNOSED_FAULTS,
   ...CABLING_FAULTS,

@@ -1,4 +1,5 @@
 /** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
+import type { VersionGap } from '../../agent-version.ts';
 import { nameConfVersion } from '../../conf/version-words.ts';
 import { fileSystemIn, findingsIn, type ReportedState } from '../older-findings.ts';
 import type { InterfaceAddress, MachineLoad } from '../../tool-output/machine-questions.ts';
@@ -10,6 +11,8 @@ import type { AgentFacts, Fact, NodeStandby, Observation, RejectedConf } from '.
 /** The fields of NodeReport (agent/rpc/api.ts) that matter here. A command has only some of them. */
 export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly hostname: string;
+  readonly agentVersion?: string;
+  readonly versionGap?: VersionGap;
   readonly os?: string;
   readonly supervision?: 'systemd' | 'self';
   readonly addresses?: readonly InterfaceAddress[];
@@ -45,6 +48,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
   const trial = apply ? describeApply(apply) : firewallChange ? describeFirewallChange(firewallChange) : null;
   const agent = {
     findings: engine === null ? [] : findingsIn({ ...report, engine }),
+    ...(report.versionGap && { otherVersion: { version: report.agentVersion ?? '', gap: report.versionGap } }),
     diskVersion: report.localConfigVersion,
     ...(report.rejectedConf && { rejectedConf: report.rejectedConf }),
     fileSystem: fileSystemIn(report.fileSystem),

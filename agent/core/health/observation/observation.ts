@@ -2,6 +2,7 @@
  * The known facts about one host, as plain JSON without secrets. agent/core/read-host/observation collects it with a shell, and
  * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
+import type { OtherAgent } from '../../agent-version.ts';
 import type { CorosyncBuild } from '../../conf/builds.ts';
 import type { ArmedWatchdog } from '../../conf/facts.ts';
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
@@ -181,6 +182,8 @@ export interface RejectedConf {
 }
 
 export interface AgentFacts {
+  /** Set when the agent is of another release than the observer. */
+  readonly otherVersion?: Omit<OtherAgent, 'name'>;
   /** The findings of the node itself, an outage first. */
   readonly findings: readonly NodeFinding[];
   readonly diskVersion: number | null;

@@ -1,4 +1,4 @@
-/** Reads and changes the backup jobs in /etc/pve/jobs.cfg. It needs only the calls for files, which every agent has. */
+/** Reads and changes the backup jobs in /etc/pve/jobs.cfg. */
 import { createHash } from 'node:crypto';
 import { editJob, shownJobs } from '../../../../agent/core/guests/conf/edit-jobs.ts';
 import type { AgentClient } from '../../agent/client.ts';
@@ -27,11 +27,6 @@ export const backupJobs: Answers<'backupJobs'> = async ({ fleet }, id) =>
   sanitized(shownJobs((await fileOf(agentOf(fleet, id), JOBS))?.toString('utf8') ?? ''));
 
 export const changeBackupJob: Answers<'changeBackupJob'> = async ({ fleet }, id, change) => {
-  const older = hostsOf(fleet, id).find(({ client }) => client?.can('changeGuest') === false);
-  if (older !== undefined && change.options !== null)
-    throw new Error(
-      `The agent on ${older.entry.name} is too old to run backup jobs. Nothing was changed. Upgrade the agent.`,
-    );
   const agent = agentOf(fleet, id);
   const storages = (await fileOf(agent, 'storage.cfg'))?.toString('utf8') ?? '';
   // Somebody may change another job at this moment.

@@ -6,19 +6,11 @@ import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { BridgeRequest } from '../../api.ts';
 import { author } from '../../author.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import type { Answers, Starts } from '../driver.ts';
 import { agentsOf, cancellable, memberOf } from './members.ts';
 
-function leaderOf(fleet: Fleet, clusterId: string): AgentClient {
-  const member = memberOf(fleet, clusterId);
-  if (!member.can('createBridge'))
-    throw new Error(`The agent on ${fleet.cluster(clusterId).name} is too old to create a bridge. Upgrade it first.`);
-  return member;
-}
-
 export const planBridge: Answers<'planBridge'> = async ({ fleet }, clusterId, request) =>
-  sanitized(await leaderOf(fleet, clusterId).planBridge(request));
+  sanitized(await memberOf(fleet, clusterId).planBridge(request));
 
 /** A member whose agent the app can ask now. */
 interface Leader {
@@ -47,7 +39,7 @@ const bridgeCreated = (name: string, nodes: readonly string[]): string =>
   `${listed(nodes)} ${hasOrHave(nodes)} the bridge ${name}.`;
 
 export const createBridge: Starts<'createBridge'> = ({ fleet, operations }, clusterId, order) => {
-  const leader = leaderOf(fleet, clusterId);
+  const leader = memberOf(fleet, clusterId);
   const title = `Create the bridge ${order.bridge}`;
   const result = bridgeCreated(order.bridge, Object.keys(order.cards));
   const about = { kind: 'create-bridge', title, result, cancellable: true, locks: [clusterId], clusterId } as const;
@@ -60,9 +52,7 @@ export const createBridge: Starts<'createBridge'> = ({ fleet, operations }, clus
         ),
     });
     const leaders = (): Leader[] =>
-      fleet
-        .reachableMembers(clusterId)
-        .flatMap(({ client }) => (client?.can('createBridge') === true ? asLeader(client) : []));
+      fleet.reachableMembers(clusterId).flatMap(({ client }) => (client === null ? [] : asLeader(client)));
     return createInTurn(asLeader(leader), leaders, order.cards);
   });
 };

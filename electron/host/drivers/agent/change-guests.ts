@@ -5,7 +5,7 @@ import type { DriverContext } from '../driver.ts';
 import { hostOfNode, labelOf, startGuestOperation, type OwnRequest } from '../guest-operation.ts';
 import { listGuests } from './list-guests.ts';
 import { makeGuest } from './make-guest.ts';
-import { needsNewerAgent, refuseOlderAgent, throughAgent } from './through-agent.ts';
+import { throughAgent } from './through-agent.ts';
 
 /**
  * Returns the id of the operation. Rejects when a guest of the request is gone, or its node cannot be reached. `id`: of a cluster,
@@ -20,13 +20,6 @@ export async function changeGuests(context: DriverContext, id: string, request: 
     prepare: (guest, own) => {
       const host = hostOfNode(context.fleet, id, guest.node, labelOf(guest));
       const asked = agentRequest(guest, own);
-      // An agent that reports no obstacles cannot reboot, and would overwrite a slot without looking at `expected`.
-      const isLatest = own.kind === 'reboot' || own.kind === 'resume' || 'expected' in own;
-      if (isLatest && guest.obstacles === undefined)
-        throw new Error(
-          `The agent on ${guest.node} is too old for this operation. Nothing was changed. Upgrade the agent.`,
-        );
-      if (needsNewerAgent(asked)) refuseOlderAgent(host);
       return { hostId: host.id, run: (running) => throughAgent(context, running, host.id, `g${guest.vmid}`, asked) };
     },
   });

@@ -1,7 +1,5 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
 import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
-import { heldAgainstMachines } from '../../../../agent/core/changes/edit-conf/plan.ts';
-import { consequencesOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { whyNotForBuilds } from '../../../../agent/core/conf/upgrade.ts';
 import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
@@ -10,21 +8,11 @@ import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } fro
 import { author } from '../../author.ts';
 import { openCapturedConf } from '../../captures/captured-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { machinesOf } from '../../fleet/machines.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
 import { listOffMembers, whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 import { requireWorkingLinks, testLinks } from '../test-links.ts';
 import { agentOn, cancellable, memberOf } from './members.ts';
-
-/** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
-function verifyingMember(fleet: Fleet, clusterId: string): AgentClient {
-  const able = fleet
-    .reachableMembers(clusterId)
-    .find(({ client, report }) => client?.can('applyHealth') === true && report?.engine?.quorum.quorate === true);
-  const usual = memberOf(fleet, clusterId);
-  return usual.can('applyHealth') ? usual : (able?.client ?? usual);
-}
 
 /** A node whose rollback timer has stopped restarts it on this call, and then follows the cluster's decision. */
 async function restartStoppedTimers(fleet: Fleet, clusterId: string): Promise<string[]> {
@@ -42,17 +30,16 @@ export async function confirmConf(
 ): Promise<string> {
   if (fleet.cluster(clusterId).facts.stoppedTrial?.decided === 'confirmed')
     return (await restartStoppedTimers(fleet, clusterId)).join(' ');
-  return verifyingMember(fleet, clusterId).confirmConf(author(), acceptedLosses ?? []);
+  return memberOf(fleet, clusterId).confirmConf(author(), acceptedLosses ?? []);
 }
 
 export async function rollBackConf({ fleet }: DriverContext, clusterId: string): Promise<string> {
   const reports = await restartStoppedTimers(fleet, clusterId);
-  return reports.length > 0 ? [...new Set(reports)].join(' ') : verifyingMember(fleet, clusterId).revertConf(author());
+  return reports.length > 0 ? [...new Set(reports)].join(' ') : memberOf(fleet, clusterId).revertConf(author());
 }
 
 export async function applyHealth({ fleet }: DriverContext, clusterId: string): Promise<ApplyHealth | null> {
-  const member = verifyingMember(fleet, clusterId);
-  return member.can('applyHealth') ? member.applyHealth() : null;
+  return memberOf(fleet, clusterId).applyHealth();
 }
 
 export async function openConf(context: DriverContext, clusterId: string): Promise<OpenedConf> {
@@ -71,15 +58,7 @@ export async function openConf(context: DriverContext, clusterId: string): Promi
       return { nodeName, hostId, tree: copyOf(files?.tree), local: files?.local ?? null, runningVersion };
     }),
   );
-  // An older agent does not tell the number. It plans by its history and by the files of the nodes.
-  const versions =
-    typeof highestVersion === 'number'
-      ? [highestVersion]
-      : [
-          ...(await member.confHistory()).map(({ version }) => version),
-          ...nodes.flatMap(({ local, runningVersion }) => [local?.configVersion ?? 0, runningVersion ?? 0]),
-        ];
-  const nextVersion = Math.max(tree.configVersion ?? 0, ...versions) + 1;
+  const nextVersion = Math.max(tree.configVersion ?? 0, highestVersion ?? 0) + 1;
   return { clusterId, file: tree, nodes, nextVersion, isApplying: wasApplying || isApplyingConf(context, clusterId) };
 }
 
@@ -92,29 +71,12 @@ async function planOnMember(
   text: string,
   baseDigest: string,
 ): Promise<ConfPlan> {
-  const member = verifyingMember(fleet, clusterId);
+  const member = memberOf(fleet, clusterId);
   const plan = { ...(await member.planConf({ text, baseDigest, editedMs: null })), ha: null };
-  // The app also knows the builds of older agents, and a build that still runs after an update has replaced it.
+  // The app also knows a build that still runs after an update has replaced it.
   const conflict = whyNotForBuilds(plan.text, fleet.cluster(clusterId).builds ?? []);
   if (conflict !== null) throw new Error(conflict);
-  const hosts = fleet.reachableMembers(clusterId);
-  if (!hosts.some(({ agent }) => agent.kind === 'running' && agent.upgrade !== undefined)) return plan;
-  // An older agent tells a plan nothing of its machine, so the app asks.
-  const running = (await member.readConf()).tree?.text ?? '';
-  const { engine, watchdog } = fleet.cluster(clusterId);
-  const dialect = dialectOfEngine(engine);
-  const consequences =
-    plan.consequences ?? consequencesOf(plan.text, { running, dialect, hasTree: true, watchdog }).rows;
-  const held = heldAgainstMachines(
-    { ...plan, consequences },
-    {
-      running,
-      dialect,
-      machines: await machinesOf(fleet, clusterId, namesToResolve(parse(plan.text))),
-    },
-  );
-  if (!held.ok) throw new Error(held.error);
-  return held.value;
+  return plan;
 }
 
 /** Our agent asks the others for their version before it starts Corosync, so it leaves no ghost member. */
@@ -122,7 +84,7 @@ async function checkOffMembers(fleet: Fleet, clusterId: string, text: string): P
   const cluster = fleet.cluster(clusterId);
   const off = listOffMembers(cluster);
   if (off.length === 0) return;
-  const member = verifyingMember(fleet, clusterId);
+  const member = memberOf(fleet, clusterId);
   const [{ tree }, history] = await Promise.all([member.readConf(), member.confHistory()]);
   const { engine, members } = cluster;
   const change = { dialect: dialectOfEngine(engine), history, members, running: tree?.text ?? '', text, unfixed: [] };
@@ -131,7 +93,7 @@ async function checkOffMembers(fleet: Fleet, clusterId: string, text: string): P
 }
 
 const readRunning = async (fleet: Fleet, clusterId: string): Promise<string | undefined> =>
-  (await verifyingMember(fleet, clusterId).readConf()).tree?.text;
+  (await memberOf(fleet, clusterId).readConf()).tree?.text;
 
 /** Plans the change, and tests the links that it adds or changes. */
 export async function planConf(
@@ -150,7 +112,7 @@ export async function planConf(
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {
   const { fleet, operations } = context;
   const { name } = fleet.cluster(clusterId);
-  const member = verifyingMember(fleet, clusterId);
+  const member = memberOf(fleet, clusterId);
   const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
   // Read the history only when no trial is open: it has whole files, and the nodes report an open trial by themselves.
   const ended = async (): Promise<EndedApply[]> => (fleet.cluster(clusterId).apply === null ? history() : []);

@@ -1,6 +1,5 @@
 /** The driver of clusters with our agent. */
 import { measuredByPmxcfs } from '../../../../agent/core/may-stop/measured.ts';
-import { inOrder, pageOf } from '../../../../agent/core/tree/folder-order.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
@@ -30,7 +29,7 @@ import { agentOn, memberOf } from './members.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
 import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
-import { upgradeAgents } from './upgrade-agents.ts';
+import { planAgentUpgrade, upgradeAgents } from './upgrade-agents.ts';
 import { addQDevice, planQDevice, removeQDevice } from './qdevice.ts';
 
 function listShells(fleet: Fleet, clusterId: string): Member[] {
@@ -101,10 +100,7 @@ export const agentDriver: ClusterDriver = {
   qdevice: { planQDevice, addQDevice, planQDeviceRemoval: async () => null, removeQDevice },
   dissolution: {
     dissolve,
-    dependents: async ({ fleet }, clusterId, change) => {
-      const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('dependents'));
-      return (await able?.client?.dependents(change)) ?? [];
-    },
+    dependents: async ({ fleet }, clusterId, change) => memberOf(fleet, clusterId).dependents(change),
   },
 
   rename: renameThroughAgent,
@@ -112,7 +108,7 @@ export const agentDriver: ClusterDriver = {
   liveChange: { planLiveChange, changeLive },
   emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },
-  agentUpgrade: { upgradeAgents },
+  agentUpgrade: { planAgentUpgrade, upgradeAgents },
   shutdown: { kind: 'agent' },
   drill: true,
   rolling: { ledBy: 'nodes' },
@@ -159,8 +155,7 @@ export const agentDriver: ClusterDriver = {
 export function agentFiles(fleet: Fleet, hostId: string): HostFiles {
   const agent = agentOn(fleet, hostId);
   return {
-    listPage: async (path, query) =>
-      agent.can('listPage') ? agent.listPage(path, query) : pageOf((await agent.list(path)).sort(inOrder), query),
+    listPage: (path, query) => agent.listPage(path, query),
     read: (path) => agent.read(path),
     writeFile: (path, contents, seen) => agent.writeFile(path, contents, seen),
     removeFile: (path, seen) => agent.removeFile(path, seen),

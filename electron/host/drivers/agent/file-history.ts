@@ -24,19 +24,19 @@ export async function fileVersion(fleet: Fleet, hostId: string, id: string): Pro
   throw new Error('No reachable node still has this version.');
 }
 
-/** The most credible first. Older agents replicate the records, but cannot read them. */
-const agentsWithSetAside = (fleet: Fleet, clusterId: string): AgentClient[] =>
-  fleet.reachableMembers(clusterId).flatMap(({ client }) => (client?.can('setAsideChanges') === true ? client : []));
+/** The most credible first. */
+const listAgents = (fleet: Fleet, clusterId: string): AgentClient[] =>
+  fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
 
 export async function listSetAside(fleet: Fleet, clusterId: string): Promise<SetAsideChanges[]> {
-  const [first, ...others] = agentsWithSetAside(fleet, clusterId);
+  const [first, ...others] = listAgents(fleet, clusterId);
   let answer = first?.setAsideChanges() ?? Promise.resolve([]);
   for (const agent of others) answer = answer.catch(() => agent.setAsideChanges());
   return answer;
 }
 
 export async function readSetAsideFile(fleet: Fleet, clusterId: string, id: string, path: string): Promise<string> {
-  for (const agent of agentsWithSetAside(fleet, clusterId)) {
+  for (const agent of listAgents(fleet, clusterId)) {
     const contents = await agent.setAsideFile(id, path).catch(() => null);
     if (contents !== null) return contents;
   }
@@ -45,7 +45,7 @@ export async function readSetAsideFile(fleet: Fleet, clusterId: string, id: stri
 }
 
 export async function dismissSetAside(fleet: Fleet, clusterId: string, id: string): Promise<void> {
-  const [agent] = agentsWithSetAside(fleet, clusterId);
+  const [agent] = listAgents(fleet, clusterId);
   if (agent === undefined) throw new Error(NO_AGENT);
   await agent.dismissSetAside(id, author());
 }

@@ -1,7 +1,6 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withoutFullStop } from '../../../../agent/core/typography.ts';
-import type { AgentClient } from '../../agent/client.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
@@ -14,24 +13,17 @@ import { proveNewConnection, throughNewConnection } from '../../fleet/new-connec
 const AT_ONCE = 8;
 const TRIAL_POLL_MS = 1_000;
 
-/** The member that is asked. Throws when it cannot be reached, or has an older agent. */
-function firewallAgent({ fleet }: DriverContext, clusterId: string, member = memberOf(fleet, clusterId)): AgentClient {
-  if (!member.can('firewall'))
-    throw new Error(`The agents in ${fleet.cluster(clusterId).name} are too old to manage the firewall. Upgrade them.`);
-  return member;
-}
-
 export const firewallOf = async (context: DriverContext, clusterId: string): Promise<FirewallState> =>
-  firewallAgent(context, clusterId).firewall();
+  memberOf(context.fleet, clusterId).firewall();
 
 export const reaches = async (
   context: DriverContext,
   clusterId: string,
   question: ReachQuestion,
-): Promise<ReachAnswer> => firewallAgent(context, clusterId).reaches(question);
+): Promise<ReachAnswer> => memberOf(context.fleet, clusterId).reaches(question);
 
 export const rollBackFirewall = async (context: DriverContext, clusterId: string): Promise<string> =>
-  firewallAgent(context, clusterId).undoFirewall(author());
+  memberOf(context.fleet, clusterId).undoFirewall(author());
 
 export function applyFirewall(context: DriverContext, clusterId: string, change: FirewallChange): string {
   const { fleet, operations } = context;
@@ -48,8 +40,7 @@ export function applyFirewall(context: DriverContext, clusterId: string, change:
     },
     async (running) => {
       const request = { ...change, author: author() };
-      const agent = firewallAgent(context, clusterId, member);
-      await cancellable(running, [agent], () => agent.applyFirewall(running.id, request));
+      await cancellable(running, [member], () => member.applyFirewall(running.id, request));
       void followTrial(context, clusterId, running.id, change.confirmWithinMs);
     },
   );

@@ -16,10 +16,8 @@ export const hostsOf = (fleet: Fleet, id: string): readonly RemoteHost[] =>
 export const guestDetails: Answers<'guestDetails'> = async ({ fleet }, id, { node, vmid }, triesSsh) => {
   const hosts = hostsOf(fleet, id);
   const own = hosts.find((host) => nodeOf(host) === node);
-  const client = (own ?? hosts.find((host) => host.client?.can('guestDetails')))?.client ?? null;
+  const client = (own ?? hosts[0])?.client ?? null;
   if (client === null) throw new Error(agentUnreachable(node));
-  if (!client.can('guestDetails'))
-    throw new Error(`The agent on ${node} is too old to report the details of a guest. Upgrade it.`);
   return client.guestDetails(vmid, triesSsh);
 };
 

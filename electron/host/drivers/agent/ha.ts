@@ -1,7 +1,5 @@
 /** High availability (HA) of a cluster with our agent, which drives Pacemaker. */
-import { withoutFlags } from '../../../../agent/core/health/older-findings.ts';
 import { until } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaPlan, HaView } from '../../api.ts';
@@ -11,15 +9,10 @@ import { cancellable, memberOf } from './members.ts';
 
 /** The window has fields in place of the flags of the command line. */
 export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
-  checks.map((check) => ({ ...check, detail: check.detailInApp ?? withoutFlags(check.detail) }));
+  checks.map((check) => ({ ...check, detail: check.detailInApp ?? check.detail }));
 
 export async function haState({ fleet }: DriverContext, clusterId: string): Promise<HaView> {
-  const member = memberOf(fleet, clusterId);
-  if (!member.can('haState'))
-    throw new Error(
-      `The agents in ${fleet.cluster(clusterId).name} are too old for high availability (HA). Upgrade them.`,
-    );
-  const state = sanitized(await member.haState());
+  const state = sanitized(await memberOf(fleet, clusterId).haState());
   return { ...state, checks: forTheWindow(state.checks), by: 'pacemaker', canChange: true };
 }
 
@@ -28,10 +21,8 @@ export const planHa: Answers<'planHa'> = async ({ fleet }, clusterId, request) =
   return { ...plan, checks: forTheWindow(plan.checks) };
 };
 
-export const fenceParameters: Answers<'fenceParameters'> = async ({ fleet }, clusterId, agent) => {
-  const member = memberOf(fleet, clusterId);
-  return member.can('fenceParameters') ? sanitized(await member.fenceParameters(agent)) : null;
-};
+export const fenceParameters: Answers<'fenceParameters'> = async ({ fleet }, clusterId, agent) =>
+  sanitized(await memberOf(fleet, clusterId).fenceParameters(agent));
 
 export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
   const about =
@@ -41,12 +32,7 @@ export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
           title: `Add ${request.names.join(', ')} to HA`,
           result: 'HA restarts a managed resource if the resource or its node fails.',
         };
-  return start(context, clusterId, about, (agent, id) =>
-    agent.addToHa(id, { order: request, author: author() }).catch((error: unknown) => {
-      const said = withoutFlags(messageOf(error));
-      throw said === messageOf(error) ? error : new Error(said, { cause: error });
-    }),
-  );
+  return start(context, clusterId, about, (agent, id) => agent.addToHa(id, { order: request, author: author() }));
 };
 
 export const removeFromHa: Starts<'removeFromHa'> = (context, clusterId, names) => {
@@ -57,13 +43,8 @@ export const removeFromHa: Starts<'removeFromHa'> = (context, clusterId, names) 
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
 
-export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, name) => {
-  const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('clearHaError'))?.client;
-  const member = able ?? memberOf(fleet, clusterId);
-  if (!member.can('clearHaError'))
-    throw new Error(`The agents in ${fleet.cluster(clusterId).name} are too old to clear an HA error. Upgrade them.`);
-  return sanitized(await member.clearHaError({ name, author: author() }));
-};
+export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, name) =>
+  sanitized(await memberOf(fleet, clusterId).clearHaError({ name, author: author() }));
 
 function start(
   { fleet, operations }: DriverContext,
@@ -81,8 +62,8 @@ const REPORTED_MS = 5000;
 
 export const standby: ClusterDriver['standby'] = async ({ fleet }, clusterId, { name: node }, begins) => {
   const agent = fleet.reachableMembers(clusterId)[0]?.client ?? null;
-  // Where no member answers, the cluster is off already. An older agent has no HA.
-  if (agent === null || !agent.can('haState')) return;
+  // Where no member answers, the cluster is off already.
+  if (agent === null) return;
   const { nodes, resources } = await agent.haState();
   const present = nodes.find(({ name }) => name === node)?.state;
   // Somebody may have put the node into standby already.
@@ -92,10 +73,8 @@ export const standby: ClusterDriver['standby'] = async ({ fleet }, clusterId, { 
   const isStored = (): boolean =>
     fleet.cluster(clusterId).members.some(({ name, standby: stored }) => name === node && stored !== undefined);
   const { writability } = fleet.cluster(clusterId);
-  const clients = fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
-  const writer = clients.find((client) => client.can('markStandby'));
   // This app keeps a standby that the cluster cannot store. One that the cluster has must end there.
-  if (writer === undefined || (writability !== 'writable' && (begins || !isStored()))) return;
-  await writer.markStandby(request);
+  if (writability !== 'writable' && (begins || !isStored())) return;
+  await agent.markStandby(request);
   await until(() => isStored() === begins, REPORTED_MS);
 };

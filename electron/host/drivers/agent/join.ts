@@ -167,7 +167,7 @@ async function arrivalOf(agent: AgentClient, member: AgentClient): Promise<reado
   if (paths.length === 0) return [];
   const ofGuests = paths.filter((path) => guestOfPath(path) !== null);
   const files = await Promise.all(ofGuests.map(async (path) => ({ path, contents: await agent.read(path) })));
-  const numbers = files.length > 0 && agent.can('takenNumbers') ? (await agent.takenNumbers()).taken : [];
+  const numbers = files.length > 0 ? (await agent.takenNumbers()).taken : [];
   return member.planArrival(paths, { files, numbers });
 }
 

@@ -139,8 +139,6 @@ export const nodeOf = ({ entry, report }: RemoteHost): string => report?.hostnam
 async function ask(host: RemoteHost, nodes: readonly string[]): Promise<GuestListing> {
   const node = nodeOf(host);
   if (host.client === null) return { ok: false, nodes, why: agentUnreachable(node) };
-  if (!host.client.can('guests'))
-    return { ok: false, nodes, why: `The agent on ${node} is too old to report guests. Upgrade it.` };
   try {
     return { ok: true, guests: await host.client.guests(nodes) };
   } catch (error) {

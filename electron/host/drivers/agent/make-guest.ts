@@ -1,25 +1,18 @@
 /** Creates, clones and restores guests through the agent of their node. */
-import { nextNumber, type GuestNumbers } from '../../../../agent/core/conf/guest-numbers.ts';
+import { nextNumber } from '../../../../agent/core/conf/guest-numbers.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
-import type { AgentClient } from '../../agent/client.ts';
 import type { GuestRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
 import { guestName, hostOfNode, placeOfOperation, type Making } from '../guest-operation.ts';
 import { agentOn } from './members.ts';
-import { refuseOlderAgent, throughAgent } from './through-agent.ts';
+import { throughAgent } from './through-agent.ts';
 
 type Cloning = Extract<Making, { readonly kind: 'clone' }>;
 
 /** The numbers that running operations will give to their guests, by cluster. Until then no node knows that they are taken. */
 const promisedIn = new Map<string, Set<number>>();
-
-/** An older agent tells only the numbers of the guests that exist. */
-const numbersOn = async (agent: AgentClient): Promise<Pick<GuestNumbers, 'range' | 'taken'>> =>
-  agent.can('takenNumbers')
-    ? agent.takenNumbers()
-    : { range: '', taken: (await agent.guests([])).map((one) => one.vmid) };
 
 /** Returns the id of the operation, whose `guests` has the number of the new guest. */
 export async function makeGuest(context: DriverContext, id: string, request: Making): Promise<string> {
@@ -29,13 +22,11 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
   const hostId = hostOfNode(fleet, id, node, name).id;
   const target = kind === 'clone' ? request.target : node;
   const targetId = hostOfNode(fleet, id, target, name).id;
-  if (kind === 'clone' || (kind === 'create' && 'ciuser' in request.options))
-    for (const one of [hostId, targetId]) refuseOlderAgent(fleet.host(one));
   const promised = promisedIn.get(id) ?? new Set();
   promisedIn.set(id, promised);
   // An operation may end during the search, after the agent has read the tree.
   const earlier = [...promised];
-  const free = nextNumber(await numbersOn(agentOn(fleet, hostId)), [...earlier, ...promised]);
+  const free = nextNumber(await agentOn(fleet, hostId).takenNumbers(), [...earlier, ...promised]);
   if (!free.ok) throw new Error(free.error);
   const vmid = free.value;
   const work = async (running: Running): Promise<void> => {
@@ -80,14 +71,12 @@ function makingRequest(request: Making, vmid: number): GuestRequest {
   if (request.kind === 'restore')
     return { kind: 'restore', restore: { ...common, archive: request.archive, unique: request.unique } };
   const named = { [request.guest === 'vm' ? 'name' : 'hostname']: request.name };
-  // An older agent chooses no processor, and RHEL 9 does not boot on the one that it would leave the machine.
-  const isCpuFallback = request.guest === 'vm' && !('cpu' in request.options);
   const { password } = request;
   const login = password === undefined ? {} : { [request.guest === 'vm' ? 'cipassword' : 'password']: password };
-  const options = { ...request.options, ...named, ...login, ...(isCpuFallback && { cpu: 'x86-64-v2-AES' }) };
+  const options = { ...request.options, ...named, ...login };
   return {
     kind: 'create',
-    guest: { ...common, kind: request.guest, options, ...(isCpuFallback && { isCpuFallback }) },
+    guest: { ...common, kind: request.guest, options },
   };
 }
 

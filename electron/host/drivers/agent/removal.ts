@@ -34,10 +34,7 @@ export async function planRemoval(
 ): Promise<RemovalPlan> {
   const { node, more } = namedBy(nodeIds);
   const agent = memberBeside(fleet, clusterId, nodeIds);
-  const plan = await (more === undefined ? agent.planRemoval(node) : agent.planRemoval(node, more));
-  if (more !== undefined && plan.nodes === undefined)
-    throw new Error('The agent on this node is too old to remove more than one node at a time. Upgrade it first.');
-  return plan;
+  return more === undefined ? agent.planRemoval(node) : agent.planRemoval(node, more);
 }
 
 export function removeNodes(
@@ -72,10 +69,9 @@ export function removeNodes(
       ...(isOff ? {} : { again: () => removeNodes(context, clusterId, nodeIds, false) }),
     },
     (running) =>
-      cancellable(running, [agent], async () => {
-        if (nodeIds.length > 1) await planRemoval(context, clusterId, nodeIds);
-        await agent.removeNode(running.id, { ...namedBy(nodeIds), author: author(), isOff });
-      }),
+      cancellable(running, [agent], () =>
+        agent.removeNode(running.id, { ...namedBy(nodeIds), author: author(), isOff }),
+      ),
   );
 }
 

@@ -1,4 +1,5 @@
 /** The app's operations on one host and its agent. The host may be in no cluster, so that no driver can be picked. */
+import { OLDEST_COMPATIBLE } from '../../../../agent/core/agent-version.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { hostIsSimulated } from '../../../demo/plan.ts';
 import { author } from '../../author.ts';
@@ -15,6 +16,13 @@ export { listHostGuests } from './list-guests.ts';
 export function installAgent(context: DriverContext, hostId: string): string {
   const host = context.fleet.host(hostId);
   if (host.simulated) throw new Error(hostIsSimulated(host.entry.name));
+  const clusterId = context.fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
+  const members = clusterId === null ? [] : context.fleet.reachableMembers(clusterId);
+  const others = members.filter((member) => member !== host);
+  if (others.some(({ client }) => client?.gap === 'too-old'))
+    throw new Error(
+      `Agents before ${OLDEST_COMPATIBLE} cannot be upgraded node by node. Click "Upgrade all nodes" on the cluster page.`,
+    );
   return context.operations.start(
     {
       kind: 'install-agent',
@@ -29,8 +37,6 @@ export function installAgent(context: DriverContext, hostId: string): string {
       again: () => installAgent(context, hostId),
     },
     async (running) => {
-      const clusterId = context.fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
-      const members = clusterId === null ? [] : context.fleet.reachableMembers(clusterId);
       const serving = members.filter(({ report }) => report !== null && isInService(report));
       await installStep(running, host);
       await awaitService(serving, running.signal);

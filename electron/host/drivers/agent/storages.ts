@@ -1,6 +1,6 @@
 /** Reads and changes the storages of a cluster through the agents of its nodes. */
 import { messageOf } from '../../../../agent/core/result.ts';
-import { agentTooOldForStorage, type AgentClient } from '../../agent/client.ts';
+import type { AgentClient } from '../../agent/client.ts';
 import type { ClusterStorages, StorageRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -8,12 +8,9 @@ import type { DriverContext } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { agentOn, agentUnreachable, cancellable } from './members.ts';
 
-/** Throws with a sentence when the node does not answer, or its agent is older. */
-export function storageAgent(fleet: Fleet, clusterId: string, node: string): AgentClient {
-  const agent = agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id);
-  if (!agent.can('storages')) throw new Error(agentTooOldForStorage(node));
-  return agent;
-}
+/** Throws with a sentence when the node does not answer. */
+export const storageAgent = (fleet: Fleet, clusterId: string, node: string): AgentClient =>
+  agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id);
 
 export async function listStorages({ fleet }: DriverContext, clusterId: string): Promise<ClusterStorages> {
   const reachable = new Set(fleet.reachableMembers(clusterId).map(({ id }) => id));
@@ -22,7 +19,6 @@ export async function listStorages({ fleet }: DriverContext, clusterId: string):
       const agent = hostId !== null && reachable.has(hostId) ? fleet.host(hostId).client : null;
       const without = (why: string) => ({ node, storages: null, available: [], notes: [why] });
       if (agent === null) return without(agentUnreachable(node));
-      if (!agent.can('storages')) return without(agentTooOldForStorage(node));
       return agent.storages().then(
         (answer) => ({ node, ...answer }),
         (error: unknown) => without(`The storages on ${node} cannot be read: ${messageOf(error)}`),

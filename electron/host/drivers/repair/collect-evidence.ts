@@ -86,7 +86,7 @@ async function addSharedConf(observation: Observation, { client }: RemoteHost): 
 
 /** No shell lists the guests of an unwatched host, so its agent does. */
 async function addGuests(observation: Observation, { client, watcher }: RemoteHost): Promise<Observation> {
-  if (watcher !== null || client?.can('guests') !== true) return observation;
+  if (watcher !== null || client === null) return observation;
   const reading = client.guests([hostnameOf(observation)]).catch(() => null);
   const guests = await withinOr(reading, PROBE_MS, null);
   if (guests === null) return observation;
