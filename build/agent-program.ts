@@ -7,12 +7,14 @@ import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
-import { quote } from '../agent/core/shell-word.ts';
+import { readScript } from '../agent/os/read-script.ts';
+import { withValues } from '../agent/core/shell-word.ts';
 import type { Arch } from './agent-runtime.ts';
 import { writeArchive, type Archive, type TarEntry } from './archive.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { agentNotices, NOTICES_FILE } from './notices/text.ts';
 import { project } from './project.ts';
+import { scriptFiles } from './script-files.ts';
 
 /** Writes program.tar.gz into the folder. `version`: the package's version and 8 hexadecimal digits of the program's hash. */
 export async function buildProgram(
@@ -126,7 +128,7 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     platform: 'node',
     target: 'node26',
     external: ['koffi'],
-    plugins: [loadsWhenUsed],
+    plugins: [loadsWhenUsed, scriptFiles],
     legalComments: 'inline',
     logLevel: 'warning',
   });
@@ -135,44 +137,8 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
   return { code: asAscii(file.text), files: filesOf(metafile) };
 }
 
+const AGENT_LAUNCHER_SCRIPT = readScript('agent-launcher.sh', import.meta.url);
+
 /** The executable of a version: runs agent.mjs on the runtime for the machine's architecture. */
-const wrapper = (ids: Readonly<Record<Arch, string>>): string => `#!/bin/sh
-here=$(dirname "$(readlink -f "$0")")
-case $(uname -m) in
-  x86_64 | amd64) runtime=${quote(ids.x64)} ;;
-  aarch64 | arm64) runtime=${quote(ids.arm64)} ;;
-  *) echo "ringmaster-agent: no runtime for $(uname -m)" >&2; exit 1 ;;
-esac
-node="$here/../../runtimes/$runtime/node"
-# Node links to libatomic, which a minimal system lacks. Every installation and upgrade runs this check before it switches to the new agent.
-lacks_libatomic() { "$node" --version 2>&1 | grep -q libatomic; }
-if [ "$1" = install ] && lacks_libatomic; then
-  if command -v apt-get > /dev/null; then
-    apt_get() { DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -qq -y -o DPkg::Lock::Timeout=60 "$@" < /dev/null > /dev/null 2>&1; }
-    apt_get install --no-remove libatomic1 || { apt_get update; apt_get install --no-remove libatomic1; }
-    advice='apt-get could not install it. Run "apt-get install libatomic1" there'
-  else
-    advice='Install it there, for example with "dnf install libatomic"'
-  fi
-  if lacks_libatomic; then
-    echo "install: the agent needs libatomic, which this host lacks. $advice, and try again." >&2
-    exit 1
-  fi
-  echo 'install: note: The package libatomic1 was installed, because the agent needs it.' >&2
-fi
-# The program keeps its compiled code there.
-NODE_COMPILE_CACHE="$here/compile-cache"
-case $here in /usr/*) NODE_COMPILE_CACHE=/var/cache/ringmaster-agent ;; esac
-export NODE_COMPILE_CACHE
-options=
-if [ "$1" = pmxcfs ]; then
-  # malloc(3) keeps freed memory for the next large buffer: writes of 512 KiB are twice as fast then. pmxcfs returns it later.
-  MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=8388608
-  export MALLOC_ARENA_MAX MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
-  # --no-track-field-types: without it V8 13 can recompile one function endlessly (--trace-opt then prints "Maps became deprecated
-  # during optimization"). The option does not slow writes or reads (measured).
-  options='--max-semi-space-size=2 --no-track-field-types'
-fi
-# shellcheck disable=SC2086 # The options are several words.
-exec "$node" $options "$here/agent.mjs" "$@"
-`;
+const wrapper = (ids: Readonly<Record<Arch, string>>): string =>
+  `#!/bin/sh\n${withValues(AGENT_LAUNCHER_SCRIPT, { x64_runtime: ids.x64, arm64_runtime: ids.arm64 })}\n`;

@@ -89,6 +89,8 @@ module.exports = {
       {
         pathNot: [
           pure,
+          // It stands for the import of a text, and no bundle contains it.
+          '^agent/os/read-script\\.ts$',
           '^node_modules/(zod|@xmldom/xmldom|entities|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
         ],
       },
@@ -219,7 +221,7 @@ module.exports = {
     forbid(
       'renderer-uses-one-interface',
       'The page imports the API of the back end, agent/core and the manual.',
-      { path: '^renderer/' },
+      { path: '^renderer/', pathNot: '^renderer/vite\\.config\\.ts$' },
       {
         path: '^(electron|agent|build|test)/',
         pathNot: ['^electron/host/api\\.ts$', pure, '^agent/(cli/)?manual/'],

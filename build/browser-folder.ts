@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildCommand, RUN_SUBCOMMAND } from './command-bundle.ts';
-import { inlineNodeScripts } from './node-scripts.ts';
+import { scriptFiles } from './script-files.ts';
 import { buildNotices } from './notices/app-notices.ts';
 import { NOTICES_FILE } from './notices/text.ts';
 import { buildDemo } from './demo.ts';
@@ -26,7 +26,7 @@ export async function buildBrowserFolder(project: string, bundle: string, folder
     target: 'node26',
     format: 'cjs',
     external: OPTIONAL_MODULES,
-    plugins: [inlineNodeScripts],
+    plugins: [scriptFiles],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
     legalComments: 'inline',

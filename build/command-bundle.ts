@@ -7,7 +7,7 @@ import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { recordBuild } from './build-record.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import COMMANDS from './commands.json' with { type: 'json' };
-import { inlineNodeScripts } from './node-scripts.ts';
+import { scriptFiles } from './script-files.ts';
 import { project } from './project.ts';
 
 /** Resolves to the files that it has read, relative to the project. */
@@ -26,7 +26,7 @@ export async function buildCommand(file: string): Promise<string[]> {
     // V8 keeps the whole text in memory.
     minifyWhitespace: true,
     external: OPTIONAL_MODULES,
-    plugins: [inlineNodeScripts],
+    plugins: [scriptFiles],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `'use strict';const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
     legalComments: 'inline',

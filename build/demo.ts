@@ -12,6 +12,7 @@ import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { isCheckout, project } from './project.ts';
+import { scriptFiles } from './script-files.ts';
 import { splitSharedModules } from './shared-modules.ts';
 
 export const demoDirectory = join(project, 'dist', 'demo');
@@ -20,7 +21,7 @@ const DEMO_BUILD: Build = {
   root: project,
   recordFile: 'dist/demo-record.json',
   outputs: [`dist/demo/${DEMO_PROGRAM}`],
-  extraInputs: ['build/{ascii,demo,shared-modules}.ts'],
+  extraInputs: ['build/{ascii,demo,script-files,shared-modules}.ts'],
 };
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, Date, ${TIMERS}, fetch, WebSocket`;
@@ -108,6 +109,7 @@ async function bundled(options: BuildOptions): Promise<{ code: string; metafile:
   const { outputFiles, metafile } = await build({
     ...options,
     ...WITHOUT_TEMPLATES,
+    plugins: [scriptFiles, ...(options.plugins ?? [])],
     absWorkingDir: project,
     metafile: true,
     bundle: true,

@@ -6,7 +6,7 @@ import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
-import { inlineNodeScripts } from './node-scripts.ts';
+import { scriptFiles } from './script-files.ts';
 import { project } from './project.ts';
 
 const shared: BuildOptions = {
@@ -64,7 +64,7 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
       outdir,
       entryPoints: [join(project, 'electron', `${name}.ts`)],
       external: ['electron', ...OPTIONAL_MODULES],
-      plugins: [cryptoOfSsh2, withoutHttpAgents, inlineNodeScripts],
+      plugins: [cryptoOfSsh2, withoutHttpAgents, scriptFiles],
       define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     });
     const file = join(outdir, `${name}.cjs`);

@@ -13,7 +13,7 @@ import { NPM_PROGRAMS, ONLY_IN_CHECKOUT, OPTIONAL_MODULES } from './bundled-prog
 import { buildCommand } from './command-bundle.ts';
 import { demoDirectory } from './demo.ts';
 import { buildElectronShell } from './electron-shell.ts';
-import { inlineNodeScripts } from './node-scripts.ts';
+import { scriptFiles } from './script-files.ts';
 import { buildNotices } from './notices/app-notices.ts';
 import { NOTICES_FILE } from './notices/text.ts';
 import { buildPage } from './page.ts';
@@ -56,7 +56,7 @@ async function buildPrograms(): Promise<void> {
     target: 'node22',
     format: 'esm',
     external: [...ONLY_IN_CHECKOUT, ...OPTIONAL_MODULES],
-    plugins: [inlineNodeScripts],
+    plugins: [scriptFiles],
     // Bundled CommonJS packages need what a module lacks.
     define: { __dirname: 'bundleFolder' },
     banner: {

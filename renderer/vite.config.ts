@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { env } from 'node:process';
 import vue from '@vitejs/plugin-vue';
 import { defineConfig } from 'vite';
+import { scriptFilesOfPage } from '../build/script-files.ts';
 import { bundledFiles } from './bundled-files-plugin.ts';
 import { manualAsHtml } from './features/help/manual-plugin.ts';
 
@@ -13,7 +14,7 @@ const { ofPage, ofWorker } = bundledFiles(env['RINGMASTER_LIST_SOURCES'] === '1'
 export default defineConfig({
   root: here,
   base: './',
-  plugins: [vue(), manualAsHtml(), ofPage],
+  plugins: [scriptFilesOfPage(), vue(), manualAsHtml(), ofPage],
   build: {
     outDir: join(here, '../dist/renderer'),
     emptyOutDir: true,
@@ -37,5 +38,5 @@ export default defineConfig({
       },
     },
   },
-  worker: { format: 'es', plugins: ofWorker },
+  worker: { format: 'es', plugins: () => [scriptFilesOfPage(), ...ofWorker()] },
 });

@@ -2,6 +2,8 @@
  * Finds out whether /etc/pve on this host belongs to Proxmox VE. Then the agent installs, mounts and writes nothing there.
  * One shell script collects the signs, so that the agent and the app (before it uploads anything) check a host alike.
  */
+import { readScript } from './read-script.ts';
+import { withValues } from '../core/shell-word.ts';
 import { databaseOwner, FIRST_PAGE_BYTES } from './database-mark.ts';
 
 /** Signs of Proxmox VE. Each is sufficient. */
@@ -43,17 +45,13 @@ const END = 'end of signs';
  * Only reads, and not below /etc/pve, where a dead file system would hang. Ignores a pmxcfs in a container, which belongs
  * to the container.
  */
-// shellcheck allow SC2012: One ls reads the links of all processes, whose names are numbers.
-export const SIGNS_SCRIPT = `if [ -z "\${RINGMASTER_ROOT:-}" ]; then
-  dpkg-query -W -f='package \${Package} \${Version} \${Status}\\n' pve-cluster proxmox-ve 2>/dev/null | grep ' installed$'
-  for one in ${FILES.join(' ')}; do [ -f $one ] && echo "file $one"; done
-  for one in $(ls -l /proc/[0-9]*/exe 2>/dev/null | sed -nE 's|.* /proc/([0-9]+)/exe -> .*/pmxcfs( \\(deleted\\))?$|\\1|p'); do
-    [ "$(readlink "/proc/$one/ns/pid")" = "$(readlink /proc/self/ns/pid)" ] && echo "process $one"
-  done
-  grep ' ${MOUNT_POINT} fuse' /proc/self/mounts | sed 's/^/mount /'
-  [ -f ${FOLDER}/config.db ] && echo "database $(head -c ${FIRST_PAGE_BYTES} ${FOLDER}/config.db | od -An -v -tx1 | tr -d ' \\n')"
-fi
-echo '${END}'`;
+export const SIGNS_SCRIPT = withValues(readScript('foreign-software.sh', import.meta.url), {
+  files: FILES.join(' '),
+  mount_point: MOUNT_POINT,
+  database_folder: FOLDER,
+  first_page_bytes: FIRST_PAGE_BYTES,
+  end_mark: END,
+});
 
 /** Null when the script did not finish. */
 export function readSigns(output: string): HostSigns | null {

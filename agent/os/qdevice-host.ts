@@ -2,8 +2,9 @@
  * Shell scripts for the host that becomes the QDevice of a cluster. They run there as root through SSH, report on standard error, and
  * print their result on standard output. For Corosync the QDevice is Debian's corosync-qnetd, for the bundled engine our agent.
  */
+import { readScript } from './read-script.ts';
 import type { EngineKind } from '../core/conf/engines.ts';
-import { quote } from '../core/shell-word.ts';
+import { quote, withValues } from '../core/shell-word.ts';
 
 export interface HostStep {
   readonly title: string;
@@ -27,26 +28,13 @@ const DATABASE = '/etc/corosync/qnetd/nssdb';
 const BEGIN = `set -eu; export LC_ALL=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 quietly() { said=$("$@" 2>&1) || { printf '%s\\n' "$said" >&2; exit 1; }; }`;
 
+const START_QNETD_SCRIPT = readScript('start-qnetd.sh', import.meta.url);
+
 const qnetdRecipe = (host: string, clusterName: string): QDeviceRecipe => ({
   greet: {
     title: `Install and start corosync-qnetd on ${host}`,
     command: `ssh root@${quote(host)} 'apt-get install corosync-qnetd && corosync-qnetd-certutil -i && systemctl enable --now corosync-qnetd'`,
-    script: `${BEGIN}
-if ! command -v corosync-qnetd >/dev/null; then
-  command -v apt-get >/dev/null || { echo 'This host has no apt-get. Install the package corosync-qnetd by hand.' >&2; exit 3; }
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get update -o DPkg::Lock::Timeout=60 >&2 || :
-  apt-get install -y --no-install-recommends -o DPkg::Lock::Timeout=60 corosync-qnetd >&2
-fi
-[ -f ${DATABASE}/qnetd-cacert.crt ] || quietly corosync-qnetd-certutil -i
-if [ -d /run/systemd/system ]; then
-  systemctl enable --quiet corosync-qnetd >&2
-  systemctl start corosync-qnetd >&2
-elif ! pidof corosync-qnetd >/dev/null; then
-  mkdir -p /run/corosync-qnetd
-  corosync-qnetd </dev/null >/dev/null 2>&1
-fi
-base64 -w 0 ${DATABASE}/qnetd-cacert.crt`,
+    script: withValues(`${BEGIN}\n${START_QNETD_SCRIPT}`, { database: DATABASE }),
   },
   accept: {
     title: 'Get a certificate for the cluster',

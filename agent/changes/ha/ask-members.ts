@@ -2,6 +2,8 @@
  * Asks the nodes for what Pacemaker does not know: why it is missing on one, whether a watchdog returns after a reboot, and whether the
  * storages of guests answer. The nodes need only a shell, so older agents answer too.
  */
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../../core/shell-word.ts';
 import type { FolderStorage } from '../../core/guests/conf/storage-conf.ts';
 import { ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
 import { MOUNT_OF, readNfsMount, whyLockStays } from '../../guests/storages/nfs.ts';
@@ -12,23 +14,9 @@ import type { Check } from '../../core/procedure.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 
 /** The arguments are the folders of storages, which are asked at once. NFS answers statfs(2) from no cache. */
-const MEMBER_SHELL = `${WATCHDOG_SHELL}
-if pidof pacemakerd >/dev/null 2>&1; then echo pacemaker runs; elif command -v pacemakerd >/dev/null; then echo pacemaker installed; fi
-if pidof sbd >/dev/null 2>&1; then echo sbd runs; fi
-${MOUNT_OF}
-index=0
-for folder; do
-  (
-    said=$(timeout -s KILL ${ANSWERS_WITHIN_MS / 1000} stat -f -- "$folder" 2>&1)
-    case $? in
-      0) echo "mount $index $(mount_of "$folder")" ;;
-      124 | 137) echo "away $index did not respond within ${ANSWERS_WITHIN_MS / 1000} s" ;;
-      *) echo "away $index fails with \\"\${said##*: }\\"" ;;
-    esac
-  ) 2>/dev/null &
-  index=$((index + 1))
-done
-wait`;
+const MEMBER_SHELL = withValues(`${WATCHDOG_SHELL}\n${MOUNT_OF}\n${readScript('ask-member.sh', import.meta.url)}`, {
+  within_s: ANSWERS_WITHIN_MS / 1000,
+});
 
 /** An HA guest that runs, with the storages that may go away under it. */
 export interface PlacedGuest {

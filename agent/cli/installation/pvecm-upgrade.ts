@@ -6,12 +6,13 @@ import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../../changes/dependents/ask.ts';
 import { nameOfMember, type EngineStatus } from '../../core/engine/engine.ts';
 import { agentVersion } from '../../os/program.ts';
+import { readScript } from '../../os/read-script.ts';
 import { tryProgram, type Ran } from '../../os/run-program.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { Procedure, type Watcher } from '../../core/procedure.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
-import { quote, quoteAll } from '../../core/shell-word.ts';
+import { quote, withValues } from '../../core/shell-word.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
@@ -134,7 +135,7 @@ const openPorts = (self: Node, watcher: Watcher): UpgradePorts => ({
     const parts = agentParts(await execOrFail(self, node, 'uname -m'));
     const hasRuntime = (await exec(self, node, `test -e ${HOME}/${quote(parts.runtime)}`)).code === 0;
     const folders = hasRuntime ? [parts.program] : [parts.program, parts.runtime];
-    await execOrFail(self, node, unpackScript(folders), await packedAgent(parts, folders));
+    await execOrFail(self, node, withValues(UNPACK_SCRIPT, {}, folders), await packedAgent(parts, folders));
   },
   install: async (node, version) =>
     void (await execOrFail(self, node, `${HOME}/agents/${quote(version)}/ringmaster-agent install >&2`)),
@@ -144,10 +145,4 @@ const openPorts = (self: Node, watcher: Watcher): UpgradePorts => ({
 });
 
 /** Reads the packed folders from standard input, and moves each into place only when it is complete. */
-const unpackScript = (folders: readonly string[]): string => `set -eu
-home=${HOME}
-in="$home/incoming/upgrade-$$"
-mkdir -p "$in" "$home/agents" "$home/runtimes"
-trap 'rm -rf "$in"' EXIT
-tar -xzf - -C "$in" --no-same-owner
-for part in ${quoteAll(folders)}; do [ -e "$home/$part" ] || mv -T "$in/$part" "$home/$part"; done`;
+const UNPACK_SCRIPT = readScript('unpack-agent.sh', import.meta.url);

@@ -1,5 +1,6 @@
 /** Lists the daemons of a whole Ceph that are up, and starts one that is down. */
-import { quote } from '../shell-word.ts';
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../shell-word.ts';
 import { ASK_MAPS, ASK_OTHER_MAPS, ownDaemons, tracesIn, upInAllMaps } from './maps.ts';
 import { orUnknown, runCeph, type CephAnswer, type Output, type RootShell } from './script.ts';
 
@@ -11,17 +12,13 @@ export const cephDaemonsUp = (shell: RootShell): Promise<CephAnswer<{ readonly u
     return daemonsIn(maps).length === 0 ? { kind: 'none' } : { kind: 'yes', up: upInAllMaps(maps) };
   });
 
+const START_DAEMON_SCRIPT = readScript('start-daemon.sh', import.meta.url);
+
 /**
  * The packages name a unit ceph-KIND@ID, and cephadm names it ceph-FSID@KIND.ID. systemd refuses to start one that has failed too often
  * (StartLimitBurst in systemd/ceph-osd@.service.in), until its failure is reset.
  */
-const startScript = (daemon: string): string => `daemon=${quote(daemon)}
-unit=ceph-\${daemon%%.*}@\${daemon#*.}.service
-for folder in "$RINGMASTER_ROOT"/var/lib/ceph/*-*-*-*-*; do
-  [ ! -d "$folder/$daemon" ] || unit=ceph-\${folder##*/}@$daemon.service
-done
-systemctl reset-failed "$unit" 2>/dev/null
-systemctl start "$unit"`;
+const startScript = (daemon: string): string => withValues(START_DAEMON_SCRIPT, { daemon });
 
 /** `daemon`: such as `osd.3`. The answer is `none` when the node does not have it. Rejects when systemd cannot start it. */
 export async function startDaemon(shell: RootShell, daemon: string): Promise<CephAnswer> {

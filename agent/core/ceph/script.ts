@@ -3,8 +3,9 @@
  * Every call has a time limit, because `ceph` waits five minutes for monitors without quorum, and for ever for a manager.
  */
 import type * as z from 'zod/mini';
+import { readScript } from '../../os/read-script.ts';
 import { messageOf } from '../result.ts';
-import { quoteAll } from '../shell-word.ts';
+import { quoteAll, withValues } from '../shell-word.ts';
 import { withFullStop } from '../typography.ts';
 
 /** Runs a POSIX script as root on a node, and resolves to its standard output. */
@@ -21,57 +22,9 @@ const SCRIPT_S = 25;
 /** A `RootShell` must give a script this long. */
 export const CEPH_SCRIPT_MS = 40_000;
 
-/**
- * Prints a line "NAME SIGN" for each trace of a daemon: its data folder, the unit that activates an OSD's volume, or its socket. The sign
- * of an OSD's folder or unit is its UUID. Ceph's programs and ceph.conf prove nothing, because every client has them. A daemon of the
- * packages cannot start without ceph.conf, so its folder is only a leftover then. On Proxmox VE that file is a link into /etc/pve, which
- * may hang. The folders named by a UUID are those of cephadm. The script starts no program on a node without Ceph.
- */
-const FIND_DAEMONS = `root=$RINGMASTER_ROOT cluster=ceph found=''
-configured() { [ -L "$root/etc/ceph/$1.conf" ] || [ -e "$root/etc/ceph/$1.conf" ]; }
-trace() { found=yes; echo "$1 $2"; }
-folder() {
-  set -- "$1" "$2" "$2"/*
-  [ -e "$3" ] || return 0
-  uuid=folder
-  [ ! -f "$2/fsid" ] || read -r uuid < "$2/fsid"
-  trace "$1" "$uuid"
-}
-printf '\\fdaemons 0\\n'
-for kind in osd mon mgr mds; do
-  for one in "$root/var/lib/ceph/$kind"/*-*; do
-    name=\${one##*/}
-    if [ -d "$one" ] && configured "\${name%%-*}"; then cluster=\${name%%-*}; folder "$kind.\${name#*-}" "$one"; fi
-  done
-  for one in "$root"/var/lib/ceph/*-*-*-*-*/"$kind".*; do folder "\${one##*/}" "$one"; done
-  for one in "$root"/run/ceph/*.asok "$root"/run/ceph/*/*.asok; do
-    name=\${one##*/}; name=\${name#*-}
-    case $name in "$kind".*) [ ! -S "$one" ] || trace "\${name%.asok}" socket ;; esac
-  done
-done
-for one in "$root"/etc/systemd/system/multi-user.target.wants/ceph-volume@*-*-*.service; do
-  name=\${one##*@}; name=\${name#*-}; name=\${name%.service}
-  if [ -L "$one" ] && configured "$cluster"; then trace "osd.\${name%%-*}" "\${name#*-}"; fi
-done`;
+const FIND_DAEMONS = readScript('find-daemons.sh', import.meta.url);
 
-/** `ask NAME ARGUMENTS…` prints a section, and keeps Ceph's output in `said`. The script ends at the first call that fails. */
-const FUNCTIONS = `PATH=$PATH:/usr/local/bin:/usr/bin LC_ALL=C; export PATH LC_ALL
-now() { read -r up _ < /proc/uptime; echo "\${up%%.*}"; }
-end=$(($(now) + script_s))
-limited_ceph() {
-  left=$((end - $(now)))
-  [ "$left" -gt 0 ] || return 124
-  timeout -k 1 $((left < ${CALL_S} ? left : ${CALL_S})) ceph --cluster "$cluster" --format json "$@" 2>&1 </dev/null
-}
-ask() {
-  name=$1; shift
-  said=$(limited_ceph "$@"); code=$?
-  printf '\\f%s %s\\n' "$name" "$code"
-  if [ "$code" = 0 ] && [ -n "$keep" ]; then printf '%s\\n' "$said" | grep -oE "$keep"; else printf '%s\\n' "$said"; fi
-  keep=''
-  [ "$code" = 0 ] || exit 0
-}
-keep=''`;
+const FUNCTIONS = withValues(readScript('ask.sh', import.meta.url), { call_s: CALL_S });
 
 /** The line of a script that calls `ceph` with these arguments. `keep`: only the matches of this expression of grep(1) are printed. */
 export const call = (section: string, args: readonly string[], keep?: string): string =>

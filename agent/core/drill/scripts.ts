@@ -1,6 +1,10 @@
 /** The scripts that install and remove the block of a drill, and that move resources of Pacemaker back. Pure. */
-import { quote } from '../shell-word.ts';
+import { readScript } from '../../os/read-script.ts';
+import { quote, withValues } from '../shell-word.ts';
 import type { Block } from './drill.ts';
+
+const ADD_SOURCE_SCRIPT = readScript('add-source.sh', import.meta.url);
+const MOVE_BACK_SCRIPT = readScript('move-back.sh', import.meta.url);
 
 const TABLE = 'inet ringmaster_drill';
 const UNIT = 'ringmaster-drill';
@@ -32,18 +36,12 @@ const RULES = `table ${TABLE} {
 const formatSource = ({ address, port }: Block['sources'][number], seconds: number): string =>
   `add_source ${quote(address)} ${port} ${seconds}`;
 
-const formatRules = ({ qdevicePort, sources }: Block, seconds: number): string => `rules=${quote(RULES)}
-add_source() {
-  found=$(getent ahosts "$1" | awk '{ print $1 }' | sort -u)
-  [ -n "$found" ] || { echo "$1 cannot be resolved" >&2; exit 1; }
-  for address in $found; do
-    case $address in *:*) family=v6 ;; *) family=v4 ;; esac
-    rules="$rules
-add element ${TABLE} $family { $address . $2 timeout $3s }"
-  done
+function formatRules({ qdevicePort, sources }: Block, seconds: number): string {
+  const lines = [ADD_SOURCE_SCRIPT, ...sources.map((source) => formatSource(source, seconds))];
+  if (qdevicePort !== null)
+    lines.push(`rules="$rules\nadd element ${TABLE} qdevice { ${qdevicePort} timeout ${seconds}s }"`);
+  return withValues(lines.join('\n'), { table: TABLE, rules: RULES });
 }
-${sources.map((source) => formatSource(source, seconds)).join('\n')}
-${qdevicePort === null ? '' : `rules="$rules\nadd element ${TABLE} qdevice { ${qdevicePort} timeout ${seconds}s }"`}`;
 
 /** Fails with a clause unless the node could install this block now. It changes nothing. */
 export const checkBlockScript = (block: Block): string => `
@@ -84,12 +82,5 @@ export function moveBackScript(resources: readonly Homecoming[], node: string): 
     ({ isPromotion, resource }, index) =>
       `<rsc_location id="${UNIT}-${index}" rsc="${resource}" node="${node}" score="INFINITY"${isPromotion ? ' role="Promoted"' : ''}/>`,
   );
-  return `trap '' HUP PIPE
-remove() {
-  cibadmin --delete-all --force --xpath ${quote(`//rsc_location[starts-with(@id, "${UNIT}-")]`)} > /dev/null 2>&1
-}
-remove
-trap remove EXIT
-cibadmin --create --scope constraints --xml-text ${quote(`<constraints>${constraints.join('')}</constraints>`)} &&
-  crm_resource --wait --timeout 300s`;
+  return withValues(MOVE_BACK_SCRIPT, { id_prefix: `${UNIT}-`, constraints: constraints.join('') });
 }

@@ -2,6 +2,8 @@
  * Decides whether the CIB of a host could replace that of the cluster which it joins. Pacemaker does not ask which cluster a CIB is
  * from: the highest admin_epoch, epoch and num_updates wins (do_dc_join_filter_offer in controld_join_dc.c). Pure.
  */
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../shell-word.ts';
 import { err, ok, type Result } from '../result.ts';
 
 const CIB_DIRECTORY = '/var/lib/pacemaker/cib';
@@ -11,20 +13,10 @@ export const RUNNING_CIB = 'running';
  * Prints a line for each CIB of a host. The backups count, because Pacemaker loads one when cib.xml is missing or damaged
  * (based_io.c). So does the CIB of a running Pacemaker, which it writes again at the next change.
  */
-export const LIST_CIBS_SHELL = `PATH=$PATH:/usr/sbin
-describe_cib() {
-  tag=$(printf %s "$2" | tr '\\n' ' ' | grep -o '<cib [^>]*>' | head -n 1)
-  used=no
-  case $2 in *'<primitive '* | *'<bundle '*) used=yes ;; esac
-  printf 'cib\\t%s\\t%s\\t%s\\n' "$1" "$used" "$tag"
-}
-if [ -e ${CIB_DIRECTORY} ]; then ls ${CIB_DIRECTORY} >/dev/null || exit 1; fi
-for file in ${CIB_DIRECTORY}/cib.xml ${CIB_DIRECTORY}/cib-*; do
-  case $file in *.sig) continue ;; esac
-  [ ! -f "$file" ] || describe_cib "$file" "$(cat "$file")"
-done
-if pidof pacemakerd >/dev/null; then describe_cib ${RUNNING_CIB} "$(timeout 20 cibadmin --query 2>/dev/null)"; fi
-echo end`;
+export const LIST_CIBS_SHELL = withValues(readScript('list-cibs.sh', import.meta.url), {
+  cib_directory: CIB_DIRECTORY,
+  running_cib: RUNNING_CIB,
+});
 
 interface CibVersion {
   readonly adminEpoch: number;

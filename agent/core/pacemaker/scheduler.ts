@@ -2,6 +2,7 @@
  * Asks crm_simulate(8) what Pacemaker does next, and what it would do if a node failed. It reads the text of the transition summary,
  * because Pacemaker 2.0 has no XML there, and because only the text has the scheduler's reasons. Pure.
  */
+import { readScript } from '../../os/read-script.ts';
 import type {
   FailedProbe,
   PlannedAction,
@@ -9,7 +10,7 @@ import type {
   Transition,
 } from '../health/observation/pacemaker-facts.ts';
 import { NO_FILE } from '../tool-output/sections.ts';
-import { quote } from '../shell-word.ts';
+import { defineFunctions, quote, withValues } from '../shell-word.ts';
 
 /**
  * The history of the operations is most of the output, and it hides the fail count of a resource that has none on a node. Versions
@@ -35,7 +36,6 @@ export const withCibCopy = (script: string, copyS = 6): string =>
 
 /** No simulation begins after this many seconds, so a large cluster gets an answer for some of its nodes only. */
 const BUDGET_S = 9;
-const SIMULATION_S = 6;
 export const SCHEDULER_S = 23;
 
 const VERBS = 'Start|Stop|Move|Migrate|Recover|Restart|Promote|Demote|Re-promote|Fence';
@@ -93,27 +93,16 @@ const FAILED_PROBES = String.raw`function get(name) {
 // shellcheck skip: This is a sed program.
 const BUSY_NODES = String.raw`/ id_as_resource=/d; / online="true"/s/.*<node name="\([^"]*\)".* resources_running="[1-9][0-9]*".* type="\([a-z]*\)".*/\2 \1/p`;
 
-/** --node-fail has no effect on a remote node, so its connection fails instead. */
+const SIMULATE_LOSSES =
+  defineFunctions({ print_summary: PRINT_SUMMARY, print_status: CRM_MON }) +
+  withValues(readScript('simulate-losses.sh', import.meta.url), {
+    budget_s: BUDGET_S,
+    failed_probes: FAILED_PROBES,
+    busy_nodes: BUSY_NODES,
+  });
+
 export const ASK_SCHEDULER = `{ command -v crm_simulate && pidof pacemakerd; } >/dev/null || exit ${NO_FILE}
-${withCibCopy(`end=$(($(date +%s) + ${BUDGET_S}))
-simulate() {
-  title=$1; shift
-  printed=$(timeout -k 1 ${SIMULATION_S} crm_simulate --xml-file "$CIB_file" --run --show-scores "$@" 2>/dev/null) || return
-  echo "= $title"; ${PRINT_SUMMARY}
-}
-grep -m 1 -o '<cib [^>]*' "$CIB_file" | grep -oE ' (admin_epoch|epoch|num_updates)="[0-9]*"' | tr -d '\\n'; echo
-simulate next || { echo 'crm_simulate returned no result'; exit 1; }
-awk ${quote(FAILED_PROBES)} "$CIB_file"
-{ ${CRM_MON}; } 2>/dev/null | sed -n ${quote(BUSY_NODES)} | while read -r type node; do
-  [ "$(date +%s)" -lt "$end" ] || break
-  if [ "$type" = remote ]; then
-    host=$(crm_resource --locate --quiet --resource "$node" 2>/dev/null) &&
-      simulate "loss $node" --op-inject "\${node}_asyncmon_0@$host=1"
-  else
-    simulate "loss $node" --node-fail "$node"
-  fi </dev/null
-done
-echo '= times'; times`)}`;
+${withCibCopy(SIMULATE_LOSSES)}`;
 
 const ROLE = /^(Started|Stopped|Promoted|Unpromoted|Master|Slave)$/;
 const ACTION = new RegExp(

@@ -1,4 +1,6 @@
 /** The one script that asks crm_simulate(8) about a change that has not happened. It works on a copy of the CIB, and changes nothing. Pure. */
+import { readScript } from '../../os/read-script.ts';
+import { defineFunctions, withValues } from '../shell-word.ts';
 import type { PacemakerStatus } from '../health/observation/observation.ts';
 import type { Transition } from '../health/observation/pacemaker-facts.ts';
 import { CRM_MON, PRINT_SUMMARY, readTransition, withCibCopy } from './scheduler.ts';
@@ -10,27 +12,21 @@ import { readPacemakerStatus } from './status.ts';
  * for the nodes than corosync.conf, so the other functions take their ids.
  * The attribute set of `standby` has the highest score, so it overrules the others. Deleting it leaves an administrator's standby.
  */
-const STEPS = String.raw`simulate() { timeout -k 1 30 crm_simulate --xml-file "$CIB_file" "$@"; }
-report() { status=$(${CRM_MON}) && printf '%s\n\f' "$status"; }
-plan() { printed=$(simulate --show-scores "$@") && ${PRINT_SUMMARY} && printf '\f'; }
-advance() { plan --simulate --save-output "$CIB_file.next" && mv "$CIB_file.next" "$CIB_file"; }
-names() { printf '%s\n' "$status" | sed -nE "s/.*<node name=\"([^\"]*)\" id=\"($1)\" online=.*/\1/p"; }
-standby() {
-  cibadmin --modify --allow-create --scope nodes --xml-text "<node id='$1'><instance_attributes id='forecast-$1' score='INFINITY'>
-    <nvpair id='forecast-$1-standby' name='standby' value='on'/></instance_attributes></node>" >/dev/null
-}
-end_standby() { cibadmin --delete --xml-text "<instance_attributes id='forecast-$1'/>" >/dev/null; }`;
+const STEPS =
+  defineFunctions({ print_summary: PRINT_SUMMARY, print_status: CRM_MON }) +
+  readScript('simulation-steps.sh', import.meta.url);
 
 const COPY_S = 15;
 
+const REQUIRE_PACEMAKER_SCRIPT = readScript('require-pacemaker.sh', import.meta.url);
+
 /** The script for root's shell on any node, with or without our agent. It prints nothing where no Pacemaker runs. */
-export const simulationScript = (steps: readonly string[]): string => `PATH=$PATH:/usr/sbin:/sbin
-command -v crm_simulate >/dev/null || exit 0
-if ! timeout -k 1 ${COPY_S} cibadmin --query --scope crm_config >/dev/null 2>&1; then
-  ! systemctl is-active --quiet pacemaker 2>/dev/null || echo silent
-  exit 0
-fi
-${withCibCopy(`${STEPS}\n${steps.join(' &&\n')} && echo finished`, COPY_S)} 2>/dev/null || echo failed`;
+export function simulationScript(steps: readonly string[]): string {
+  const chain = `${STEPS}\n${steps.join(' &&\n')} && echo finished`;
+  return withValues(`${REQUIRE_PACEMAKER_SCRIPT}\n${withCibCopy(chain, COPY_S)} 2>/dev/null || echo failed`, {
+    copy_s: COPY_S,
+  });
+}
 
 /** Reads the output of each step that prints, by its position. Throws unless all steps have succeeded. */
 export function readSimulation(printed: string) {

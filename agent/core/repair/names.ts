@@ -1,9 +1,10 @@
 /** Finds the nodes on which a host name of the nodelist resolves wrongly. They get a line in /etc/hosts, and corosync.conf stays. */
+import { readScript } from '../../os/read-script.ts';
 import { familyOf, plainAddress, specialOf } from '../conf/address.ts';
 import { editHostsFile, hasAddress, hasName, parseHostsFile } from '../conf/hosts-file.ts';
 import { isHostName } from '../conf/index.ts';
 import { runtimeMembers } from '../tool-output/read-cmap.ts';
-import { quote } from '../shell-word.ts';
+import { withValues } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, ownsAddress, loadedKeysOf } from './host.ts';
 import { listNodes, rosterOf, correctionOn, type ListedNode, type Member } from './roster.ts';
@@ -88,21 +89,11 @@ export function withNameFixes(node: RepairHost, fixes: readonly NameFix[]): Repa
   };
 }
 
+const FIX_HOSTS_SCRIPT = readScript('fix-hosts.sh', import.meta.url);
+
 /** Moves the name and its forms with a domain to a new line, and leaves the other names. The file may be a bind mount, so it is not replaced. */
 const formatHostsCommand = ({ address, hostname }: NameFix, backupDirectory: string): string =>
-  `name=${quote(hostname)} address=${quote(address)}
-cd ${quote(backupDirectory)} && { [ -e hosts ] || cp /etc/hosts hosts; } || exit
-awk -v name="$name" -v address="$address" '{
-  found = 0; names = ""; full = ""
-  for (i = 2; i <= NF && $1 !~ /^#/ && $i !~ /^#/; i++)
-    if (tolower($i) == tolower(name)) found = 1; else if (index(tolower($i), tolower(name) ".") == 1) full = full " " $i; else names = names " " $i
-  if (!found) { print; next }
-  moved = moved full
-  if (names == "") next
-  for (; i <= NF; i++) names = names " " $i
-  print $1 names
-} END { print address moved " " name }' /etc/hosts > hosts.new && cat hosts.new > /etc/hosts && sync /etc/hosts || exit
-getent ahosts "$name" | cut -d ' ' -f 1 | grep -qxF "$address" || { echo "$name still does not resolve to $address. Check /etc/nsswitch.conf."; exit 1; }`;
+  withValues(FIX_HOSTS_SCRIPT, { backup_directory: backupDirectory, name: hostname, address });
 
 export function planNames(fixes: readonly NameFix[], backupDirectory: string): Findings & { readonly steps: Step[] } {
   const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;

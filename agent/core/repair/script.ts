@@ -1,5 +1,6 @@
 /** Writes the steps of a repair as one shell script, for a machine that can log in to the nodes. */
-import { quote, quoteAll } from '../shell-word.ts';
+import { readScript } from '../../os/read-script.ts';
+import { defineFunctions, quote, quoteAll, withValues } from '../shell-word.ts';
 import type { HostLogin } from './evidence.ts';
 import type { RepairPlan, RepairStep } from './plan-types.ts';
 
@@ -22,9 +23,9 @@ function formatStep(step: RepairStep, index: number): string {
   return [heading, ...parts.map(formatRun)].join('\n');
 }
 
+const RUN_STEPS_SCRIPT = readScript('run-steps.sh', import.meta.url);
+
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
-// shellcheck allow SC2034 quoted: Only a script without any login does not read it.
-// shellcheck allow undefined SSH: The administrator may set it.
 export function formatScript(
   clusterName: string,
   { confirmations, notes, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'notes' | 'steps' | 'warnings'>,
@@ -46,16 +47,11 @@ ${confirmations.map(({ text }) => `confirm ${quote(text)}\n`).join('')}`;
     arm === undefined
       ? ''
       : `remind() { [ $? = 0 ] || echo ${quote(`HA may still be disarmed. When the cluster has quorum, run on ${arm.where}: ${arm.command}`)}; }\ntrap remind EXIT\n`;
-  return `${[`Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`, ...warnings, ...notes].map(comment).join('\n')}
+  const head = `Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`;
+  return `${[head, ...warnings, ...notes].map(comment).join('\n')}
 (
 set -e
-on() {
-  quoted=$(printf '%s\\n%s' ${quote(COMMAND_PREAMBLE)} "$2" | sed "s/'/'\\\\\\\\''/g")
-  case $1 in
-${cases.join('\n')}
-  esac
-}
-run() { script=$(cat); on "$1" "$script" </dev/null; }
+${defineFunctions({ log_in: `  case $1 in\n${cases.join('\n')}\n  esac` })}${withValues(RUN_STEPS_SCRIPT, { preamble: COMMAND_PREAMBLE })}
 ${confirmations.length === 0 ? '' : confirm}${reminder}
 ${steps.map(formatStep).join('\n\n')}
 )

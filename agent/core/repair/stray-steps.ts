@@ -1,8 +1,9 @@
 /** The steps that only a stray needs. Its key, corosync.conf and services are handled as on any stopped node. */
+import { readScript } from '../../os/read-script.ts';
 import { listed } from '../conf/named-node.ts';
 import { packageOf, hasSystemd } from '../health/observation/host-state.ts';
 import { valueOf } from '../health/observation/observation.ts';
-import { quote } from '../shell-word.ts';
+import { quote, withValues } from '../shell-word.ts';
 import type { CommandContext } from './command-context.ts';
 import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS } from './commands.ts';
 import type { RepairHost, ServiceName } from './evidence.ts';
@@ -44,29 +45,18 @@ const SHARED_FILES = [
   'var/lib/pcsd/known-hosts var/lib/pcsd/pcs_settings.conf etc/csync2/csync2.cfg etc/csync2/key_hagroup etc/crm/crm.conf',
 ].join(' ');
 
-const listExisting = `set --
-for path in ${SHARED_FILES}; do [ ! -e "/$path" ] || set -- "$@" "$path"; done`;
-
 /** Prints a line with the enabled units, and a line with the archive. */
 const PACK_FILES = `for unit in sbd pcsd csync2.socket; do ! systemctl is-enabled --quiet $unit 2>/dev/null || printf '%s ' $unit; done
 echo
-${listExisting}
+set --
+for path in ${SHARED_FILES}; do [ ! -e "/$path" ] || set -- "$@" "$path"; done
 [ $# = 0 ] || tar -C / -cf - "$@" | base64 -w 0
 echo`;
 
-const formatUnpack = (name: string, backupDirectory: string): string => `umask 077
-read -r units && read -r archive || exit
-${listExisting}
-[ $# = 0 ] || [ -e ${quote(`${backupDirectory}/files.tar`)} ] || tar -C / -cf ${quote(`${backupDirectory}/files.tar`)} "$@" || exit
-[ -z "$archive" ] || printf %s "$archive" | base64 -d | (umask 022 && tar -C / -xpf -) || exit
-name=${quote(name)}
-for file in /etc/sysconfig/sbd /etc/default/sbd; do
-  [ ! -e $file ] || sed -i "/^SBD_OPTS=/s/-n [^ \\"']*/-n $name/" $file || exit
-done
-for unit in $units; do
-  systemctl is-enabled --quiet "$unit" || SYSTEMCTL_SKIP_SYSV=1 systemctl enable "$unit" || [ "$unit" != sbd ] || exit
-  [ "$unit" = sbd ] || systemctl start --no-block "$unit" || :
-done`;
+const UNPACK_FILES_SCRIPT = readScript('unpack-files.sh', import.meta.url);
+
+const formatUnpack = (name: string, backupDirectory: string): string =>
+  withValues(UNPACK_FILES_SCRIPT, { backup: `${backupDirectory}/files.tar`, name, shared_files: SHARED_FILES });
 
 /** Leaves the entry for this node in `$entry`, as one line of JSON. */
 const readKnownHost = (name: string): string =>

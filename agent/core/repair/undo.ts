@@ -2,8 +2,9 @@
  * Takes back a corosync.conf that a repair has installed and the running cluster has not loaded. A node that restarted with its
  * higher config_version would make Corosync exit on the others.
  */
+import { readScript } from '../../os/read-script.ts';
 import { configVersionOf } from '../conf/index.ts';
-import { quote } from '../shell-word.ts';
+import { defineFunctions, quote, withValues } from '../shell-word.ts';
 import type { CommandContext } from './command-context.ts';
 import { isValid } from './conf-files.ts';
 import type { RepairHost } from './evidence.ts';
@@ -48,6 +49,8 @@ version=$(${RUNNING_VERSION})
 ${restore}`;
 }
 
+const GUARD_INSTALL_SCRIPT = readScript('guard-install.sh', import.meta.url);
+
 /**
  * Extends the command `install` on a node without our agent. It then starts a process that restores the former file if the app or
  * the script has died. It ends as soon as Corosync has loaded the file or has stopped.
@@ -55,17 +58,12 @@ ${restore}`;
 export function withGuard(install: string, node: RepairHost, context: CommandContext): string {
   const restore = context.evidence.kind === 'agent' || engineOf(node) === null ? null : formatRestore(node, context);
   if (restore === null) return install;
-  const file = quote(node.root + DISK_FILE);
-  return `${install} || exit
-# Restores the former file unless Corosync loads this one or stops within ${GUARD_S} s.
-installed=$(sha256sum < ${file})
-(
-  trap '' HUP
-  for _ in $(seq ${GUARD_S}); do
-    sleep 1
-    version=$(${RUNNING_VERSION})
-    [ -n "$version" ] && [ "$version" -lt ${configVersionOf(context.text)} ] && [ "$(sha256sum < ${file})" = "$installed" ] || exit 0
-  done
-  ${restore}
-) </dev/null >/dev/null 2>&1 &`;
+  return (
+    defineFunctions({ print_running_version: RUNNING_VERSION, restore_file: restore }) +
+    withValues(`${install} || exit\n${GUARD_INSTALL_SCRIPT}`, {
+      conf: node.root + DISK_FILE,
+      guard_s: GUARD_S,
+      new_version: `${configVersionOf(context.text)}`,
+    })
+  );
 }

@@ -1,10 +1,11 @@
 /** The files and the outputs of tools that a report takes from a node. Nothing else is read, and nothing is written there. */
+import { readScript } from '../../os/read-script.ts';
 import { READ_STATS } from '../tool-output/read-cmap.ts';
 import { askScript, readSections, type Answers, type Question } from '../tool-output/sections.ts';
 import { gunzipped } from '../intake/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';
-import { quote } from '../shell-word.ts';
+import { quote, withValues } from '../shell-word.ts';
 import { REMOVED } from '../tool-output/secrets.ts';
 import { withoutFullStop } from '../typography.ts';
 
@@ -53,13 +54,13 @@ export interface NodeFiles {
   readonly missing: readonly string[];
 }
 
-/** A link among the allowed names may lead to a key. */
-const printing = (paths: string, mark: string): string => `for file in ${paths.replace(/\s+/g, ' ')}; do
-  [ -f "$file" ] || continue
-  case $(readlink -f "$file") in */priv/* | *authkey* | *.key | *.pem | *.keyring | */.ssh/* | */ssh_host_* | */shadow) continue ;; esac
-  printf '\\n%s file %s\\n' ${mark} "\${file#"$RINGMASTER_ROOT"}"
-  head -c ${MAX_FILE_BYTES} "$file" 2>/dev/null || printf '\\n%s unreadable' ${mark}
-done`;
+const PRINT_FILES_SCRIPT = readScript('print-files.sh', import.meta.url);
+
+const printing = (paths: string, mark: string): string =>
+  withValues(`set -- ${paths.replace(/\s+/g, ' ')}\n${PRINT_FILES_SCRIPT}`, {
+    file_mark: mark,
+    max_file_bytes: MAX_FILE_BYTES,
+  });
 
 const below = (folder: string, paths: string): string => paths.replace(/\S+/g, `"$$RINGMASTER_ROOT"${folder}$&`);
 

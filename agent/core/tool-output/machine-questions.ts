@@ -1,30 +1,19 @@
 /** Shell commands that both the live view and the check-up put to a node, and the readers of their answers. */
+import { readScript } from '../../os/read-script.ts';
 import { plainAddress } from '../conf/address.ts';
-import { quoteAll } from '../shell-word.ts';
+import { quoteAll, withValues } from '../shell-word.ts';
+
+const MOUNT_HANGS_SCRIPT = readScript('mount-hangs.sh', import.meta.url);
 
 /**
  * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that
  * wait (Documentation/filesystems/fuse.rst), so nothing is written to find out. Says "yes" when some wait for two seconds on end.
  * Where fusectl is not mounted, only a read that does not return tells.
  */
-export const hangScript = (mount: string): string =>
-  `device=$(awk '$5 == "${mount}" { sub(/.*:/, "", $3); found = $3 } END { print found }' /proc/self/mountinfo)
-[ -n "$device" ] || exit 0
-counter=/sys/fs/fuse/connections/$device/waiting reader=
-[ -e "$counter" ] || { timeout -s KILL 10 cat ${mount}/.members </dev/null >/dev/null 2>&1 & reader=$!; }
-for _ in $(seq 20); do
-  if [ -n "$reader" ]; then kill -0 "$reader"; else read -r waiting < "$counter" && [ "$waiting" -gt 0 ]; fi || exit 0
-  sleep 0.1
-done 2>/dev/null
-echo yes`;
+export const hangScript = (mount: string): string => withValues(MOUNT_HANGS_SCRIPT, { mount });
 
 /** Prints the SHA-256 of the cluster key and, for a key file, its size. Prints "missing" if there is no key. The key never leaves the node. */
-export const KEY_DIGEST = `conf=$RINGMASTER_ROOT/etc/corosync/corosync.conf
-value() { sed -n "s/^[[:space:]]*$1[[:space:]]*:[[:space:]]*//p" "$conf" | tail -n 1 | sed 's/[[:space:]]*$//'; }
-file=$(value keyfile)
-if [ -z "$file" ] && [ -n "$(value key)" ]; then value key | sha256sum; exit; fi
-file=$RINGMASTER_ROOT\${file:-/etc/corosync/authkey}
-if [ -e "$file" ]; then sha256sum < "$file" && stat -L -c 'bytes %s' "$file"; else echo missing; fi`;
+export const KEY_DIGEST = readScript('key-digest.sh', import.meta.url);
 
 export const NO_KEY = 'missing';
 

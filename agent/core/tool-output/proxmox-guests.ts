@@ -3,7 +3,8 @@
  * A pid file outlives a killed QEMU, and its pid may be reused. So a process is a VM only if its own arguments name the VM's pid file,
  * as in vm_running_locally of qemu-server.
  */
-import { quote } from '../shell-word.ts';
+import { readScript } from '../../os/read-script.ts';
+import { defineFunctions, quote, quoteAll } from '../shell-word.ts';
 
 /** Prints the cmdline file of each candidate. The scope is searched too, because "qm stop" deletes the pid file without a check. */
 const listCandidates = (vmid: string): string =>
@@ -41,25 +42,17 @@ export function formatGuestStop(id: string): string {
   return `timeout 10 lxc-stop --kill --name ${vmid}; timeout 30 sh -c ${quote(killRest)}`;
 }
 
+const STOP_OTHER_GUESTS_SCRIPT = readScript('stop-other-guests.sh', import.meta.url);
+
 /** Stops all guests on this node but these, in the same way and all at once. A guest that HA has started since the plan is included. */
 export function formatOtherGuestsStop(spared: readonly string[]): string {
   const pids = `${listCandidates('"$id"')} | xargs -r grep -salP -e ${matchPidFile(`'"$id"'`)} | cut -d/ -f3 | sort -u`;
-  return `list_guests() {
-  { ${VM_PROCESSES_SHELL} | sed 's/^/vm:/'
-    grep -ls 'populated 1' ${formatContainerEvents('*')} | sed 's|.*/lxc/\\([0-9]*\\)/.*|ct:\\1|'
-  } | sort -u | grep -vxF ${['', ...spared].map((id) => `-e ${quote(id)}`).join(' ')}
-}
-for guest in $(list_guests); do
-  echo "Stopping $guest"
-  id=\${guest#*:}
-  case $guest in
-    vm:*) ${pids} | xargs -rn1 start-stop-daemon --stop --oknodo --retry TERM/10/KILL/30 --pid ;;
-    *) timeout 10 lxc-stop --kill --name "$id"
-      for file in ${formatContainerEvents('"$id"')}; do [ ! -e "$file" ] || echo 1 > "\${file%.*}.kill"; done ;;
-  esac &
-done
-wait
-for _ in $(seq 30); do [ -z "$(list_guests)" ] || sleep 1; done
-left=$(list_guests | xargs)
-[ -z "$left" ] || { echo "Still running after SIGKILL: $left. Check its storage, or power off this node."; exit 1; }`;
+  return (
+    defineFunctions({
+      list_vms: VM_PROCESSES_SHELL,
+      print_vm_pid: pids,
+      list_event_files: `echo "${formatContainerEvents('$1')}"`,
+      omit_spared: `grep -vxF ${quoteAll(['', ...spared].flatMap((id) => ['-e', id]))}`,
+    }) + STOP_OTHER_GUESTS_SCRIPT
+  );
 }

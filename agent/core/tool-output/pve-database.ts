@@ -1,4 +1,5 @@
 /** The one way to read config.db of Proxmox VE. */
+import { readScript } from '../../os/read-script.ts';
 export const PVE_DATABASE = '/var/lib/pve-cluster/config.db';
 
 /**
@@ -10,20 +11,7 @@ export const PVE_DATABASE = '/var/lib/pve-cluster/config.db';
  * 32-byte header ("WAL Reset" in sqlite.org/fileformat.html), and the copy is then repeated. If there is no log, the copy is repeated
  * whenever the database has changed.
  */
-export const COPY_DATABASE = `database_digest() { if [ -s "$1-wal" ]; then head -c 32 "$1-wal"; else cat "$1"; fi 2>/dev/null | sha256sum; }
-copy_database() {
-  for _ in 1 2 3 4 5 6 7 8 9 10; do
-    before=$(database_digest ${PVE_DATABASE})
-    rm -f "$1-wal" "$1-shm"
-    cat ${PVE_DATABASE} > "$1" || return
-    [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > "$1-wal" || return
-    if [ "$before" = "$(database_digest "$1")" ] && [ "$before" = "$(database_digest ${PVE_DATABASE})" ]; then return 0; fi
-    sleep 1
-  done
-  echo 'config.db changes too often to be copied.'
-  return 1
-}
-`;
+export const COPY_DATABASE = `${readScript('copy-database.sh', import.meta.url)}\n`;
 
 /** Leaves the shell in a temporary folder that has a copy named `db`. */
 export const OPEN_DATABASE_COPY = `${COPY_DATABASE}work=$(mktemp -d) || exit 1

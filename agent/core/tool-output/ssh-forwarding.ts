@@ -1,13 +1,11 @@
 /** Asks a node's sshd whether it forwards sockets for root, which a live migration needs. It changes nothing. Pure. */
-import { quote } from '../shell-word.ts';
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../shell-word.ts';
+
+const SSH_FORWARDING_SCRIPT = readScript('ssh-forwarding.sh', import.meta.url);
 
 /** `client`: the name or address of another node, because a Match block may apply to it. Prints nothing when sshd cannot tell. */
-export const forwardingScript = (client: string): string => `PATH=$PATH:/usr/sbin:/sbin
-client=${quote(client)}
-address=$(timeout 3 getent ahosts -- "$client" | awk '{ print $1; exit }')
-[ -n "$address" ] || address=127.0.0.1
-sshd -T -C "user=root,host=$client,addr=$address" 2>/dev/null
-exit 0`;
+export const forwardingScript = (client: string): string => withValues(SSH_FORWARDING_SCRIPT, { client });
 
 const LOCAL = /^(yes|all|local)$/;
 

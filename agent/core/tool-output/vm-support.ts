@@ -2,6 +2,8 @@
  * The machine types, processors and firmware that a node offers to virtual machines, and why it cannot run one. A shell script asks for
  * them, so a node with an older agent answers too. Pure.
  */
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../shell-word.ts';
 
 const V2 = ['cx16', 'lahf_lm', 'popcnt', 'pni', 'sse4.1', 'sse4.2', 'ssse3'];
 const V3 = [...V2, 'aes', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'abm', 'movbe', 'xsave'];
@@ -22,15 +24,7 @@ export const LEVELS: ReadonlyMap<string, readonly string[]> = new Map([
 export const USUAL_LEVELS = ['x86-64-v2-AES', 'x86-64-v2'];
 
 /** Prints a line for each fact that it finds, with the name of the fact first. It starts no daemon, and does not open /dev/kvm. */
-// shellcheck allow SC2046: The splitting puts each list on one line.
-export const VM_SUPPORT_SCRIPT = `exec 2>/dev/null
-(. /etc/os-release && echo system "$ID" "$VERSION_ID")
-[ ! -w /dev/kvm ] || [ "$(uname -m)" != x86_64 ] || echo features $(grep -m 1 ^flags /proc/cpuinfo | tr ' ' '\\n' | grep -xE '${V4.join('|')}')
-[ ! -e /usr/share/OVMF/OVMF_CODE_4M.fd ] || echo firmware 4m $([ ! -e /usr/share/OVMF/OVMF_CODE.fd ] || echo 2m)
-machines=$(qemu-system-x86_64 -machine help) || exit 0
-echo machines $(echo "$machines" | grep -oE '^pc-(i440fx|q35)-[0-9.]+ ')
-known=$(sed -n "s/.*<model name='\\([^']*\\)'.*/\\1/p" /usr/share/libvirt/cpu_map/x86_*.xml) || exit 0
-echo models $(qemu-system-x86_64 -cpu help | awk '{ print $1 == "x86" ? $2 : $1 }' | grep -xF "$known")`;
+export const VM_SUPPORT_SCRIPT = withValues(readScript('vm-support.sh', import.meta.url), { features: V4.join('|') });
 
 export interface VmSupport {
   /** ID and VERSION_ID of os-release(5): `debian 13`. */

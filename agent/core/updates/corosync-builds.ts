@@ -1,4 +1,6 @@
 /** Asks a node for its builds of Corosync: the installed one, the one that still runs, and the one that an update would bring. */
+import { readScript } from '../../os/read-script.ts';
+import { defineFunctions } from '../shell-word.ts';
 import { buildOf, readBuild, type CorosyncBuild } from '../conf/builds.ts';
 import { APT_SHELL, MANAGER_SHELL } from './node-shell.ts';
 import { LIST_UPDATES } from './software.ts';
@@ -21,17 +23,9 @@ export function readBuilds(output: string): { installed: CorosyncBuild; replaced
  * Prints the update of Corosync that the package lists offer. Only the package tells the features of a build, so from 3.2 on it is
  * downloaded and searched for the line that `corosync -v` prints.
  */
-export const PENDING_SHELL = String.raw`export LC_ALL=C
-${MANAGER_SHELL}
-${APT_SHELL}
-update=$( (${LIST_UPDATES}) 2>/dev/null | grep -E '^Inst corosync |^update corosync[.]| name="corosync"')
-printf '%s\n' "$update"
-case $update in Inst*'('3.[01].* | [!I]* | '') exit 0 ;; esac
-folder=$(mktemp -d) && cd "$folder" || exit 0
-trap 'rm -r "$folder"' EXIT
-timeout 10 apt-get -q -o APT::Sandbox::User=root download corosync >/dev/null 2>&1 &&
-  dpkg-deb --fsys-tarfile ./*.deb | grep -ao 'Built-in features:[a-z_ -]*'
-exit 0`;
+export const PENDING_SHELL =
+  defineFunctions({ list_updates: LIST_UPDATES }) +
+  `export LC_ALL=C\n${MANAGER_SHELL}\n${APT_SHELL}\n${readScript('pending-corosync.sh', import.meta.url)}`;
 
 /** `version` is that of the package. A build whose features are unknown counts as the default one. */
 export function readPending(output: string): CorosyncBuild | null {

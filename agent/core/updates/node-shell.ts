@@ -1,4 +1,6 @@
 /** The POSIX shell that all scripts of this folder share, and the way in which they answer. */
+import { readScript } from '../../os/read-script.ts';
+import { withValues } from '../shell-word.ts';
 import { askScript, readSections, type Answers, type Question } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 
@@ -17,16 +19,7 @@ fi`;
  * machine's packages. With namespaces it has a /var without a database of packages. Without root it counts only with an apt root of
  * its own.
  */
-// shellcheck allow SC2034 lists manager: Not every script needs all three variables.
-export const MANAGER_SHELL = `manager='' status='' lists=''
-[ -z "$RINGMASTER_ROOT" ] || export APT_CONFIG="$RINGMASTER_ROOT/etc/apt/root.conf"
-if [ -z "$RINGMASTER_ROOT" ] || [ -f "$APT_CONFIG" ]; then
-  eval "$(apt-config shell status Dir::State::status/f lists Dir::State::lists/d 2>/dev/null)"
-fi
-if [ -s "$status" ]; then manager=apt
-elif [ -z "$RINGMASTER_ROOT" ] && { [ -d /var/lib/rpm ] || [ -d /usr/lib/sysimage/rpm ]; }; then
-  for one in dnf zypper; do ! command -v $one >/dev/null || manager=$one; done
-fi`;
+export const MANAGER_SHELL = readScript('manager.sh', import.meta.url);
 
 /**
  * Prints the name of each program that holds a lock of dpkg or rpm. It takes no lock itself, which would make a package manager fail.
@@ -50,36 +43,7 @@ const VITAL = 'proxmox-ve pve-manager pve-cluster corosync pacemaker ringmaster-
  * A release shows in base-files (12.4 to 13.8 on Debian, 12ubuntu4
  * to 13ubuntu10 on Ubuntu), in libc6 if base-files is held, and in the first number of Proxmox VE and of Ceph.
  */
-// shellcheck allow SC2046: repair_option prints one word or none.
-export const APT_SHELL = `unfinished() {
-  dpkg-query --admindir="\${status%/*}" -W -f='\${db:Status-Abbrev} \${Package}\\n' | awk '/^.[HUFWt]/ || /^..R/ { print $NF }'
-}
-repair_option() { [ -z "$(unfinished)" ] || echo --fix-broken; }
-simulate() {
-  apt-get --simulate -o Debug::NoLocking=1 -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Log::Planner= \\
-    $(repair_option) dist-upgrade
-}
-judge() {
-  awk -v vital=' ${VITAL} ' -v agreed=" $1 " '
-    function release(name, version) {
-      sub(/^[0-9]+:/, "", version)
-      if (name == "base-files" && match(version, /^[0-9.]+ubuntu[0-9]+/)) return substr(version, 1, RLENGTH)
-      if (name == "libc6") match(version, /^[0-9]+[.][0-9]+/); else match(version, /^[0-9]+/)
-      return substr(version, 1, RLENGTH)
-    }
-    { name = $2; sub(/:.*/, "", name) }
-    ($1 == "Remv" || $1 == "Purg") && (index(vital, " " name " ") || (agreed != " any " && !index(agreed, " " name " "))) { removed[name] = 1 }
-    $1 == "Inst" { delete removed[name] }
-    $1 == "Inst" && name == "corosync" && index(agreed, " corosync=") {
-      new = substr($3 ~ /^[[]/ ? $4 : $3, 2)
-      if (!index(agreed, " corosync=" new " ")) print "unchecked", new
-    }
-    $1 == "Inst" && $3 ~ /^[[]/ && name ~ /^(base-files|libc6|proxmox-ve|pve-manager|ceph-mon|ceph-osd)$/ {
-      old = substr($3, 2, length($3) - 2); new = substr($4, 2)
-      if (release(name, old) != release(name, new) && !told[name]++) print "release", name, old, new
-    }
-    END { for (name in removed) print "removes", name }'
-}`;
+export const APT_SHELL = withValues(readScript('apt.sh', import.meta.url), { vital_packages: VITAL });
 
 /** A step is `Inst NAME …` or `Remv NAME …` (pkgSimulate in apt-pkg/algorithms.cc). apt may remove a package and install it again. */
 export function removalsIn(steps: string): string[] {

@@ -1,4 +1,5 @@
 /** Fetches the package lists of a node. No package changes. */
+import { readScript } from '../../os/read-script.ts';
 import { err, ok, type Result } from '../result.ts';
 import { withoutFullStop } from '../typography.ts';
 import { answersOf, APT_TROUBLES, errorsIn, MANAGER_SHELL, saidTo, scriptOf } from './node-shell.ts';
@@ -7,22 +8,7 @@ import { answersOf, APT_TROUBLES, errorsIn, MANAGER_SHELL, saidTo, scriptOf } fr
  * apt-daily may hold the lock of the lists, for which DPkg::Lock::Timeout does not wait. apt-get ends with 0 when a server cannot be
  * reached, so its lines decide about the stamp.
  */
-const REFRESH = `${MANAGER_SHELL}
-echo "$manager"
-case $manager in
-  apt)
-    for _ in $(seq 12); do
-      said=$(apt-get -q update 2>&1); code=$?
-      case $said in *'Could not get lock'*) sleep 5 ;; *) break ;; esac
-    done
-    printf '%s\\n' "$said"
-    if [ "$code" = 0 ] && ! printf '%s\\n' "$said" | grep -q '^Err:'; then
-      mkdir -p "$lists../periodic" && touch "$lists../periodic/update-success-stamp"
-    fi
-    exit "$code" ;;
-  dnf) dnf --assumeno --refresh makecache ;;
-  zypper) zypper --non-interactive refresh ;;
-esac`;
+const REFRESH = `${MANAGER_SHELL}\n${readScript('refresh.sh', import.meta.url)}`;
 
 const REFRESH_S = 540;
 

@@ -1,4 +1,5 @@
 /** A look at the software of a node: versions, kernels, and the updates that its package lists offer. It changes nothing. */
+import { readScript } from '../../os/read-script.ts';
 import type { Versions } from '../health/observation/on-demand.ts';
 import { textOf, type Answers } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
@@ -58,37 +59,13 @@ export interface NodeSoftware {
  * dnf has no option against its logs, and locks its cache while it reads it. ZYPP_READONLY_HACK keeps libzypp from taking its lock.
  * Without any list zypper would fetch them, whatever its options say. It needs MANAGER_SHELL and APT_SHELL.
  */
-export const LIST_UPDATES = `case $manager in
-  apt)
-    steps=$(simulate 2>&1); code=$?
-    printf '%s\\n' "$steps"
-    printf '%s\\n' "$steps" | judge any
-    unfinished | sed 's/^/unfinished /'
-    exit $code ;;
-  dnf)
-    logs=$(mktemp -d) || exit
-    trap 'rm -r "$logs"' EXIT
-    rpm -qa --qf 'installed %{NAME}.%{ARCH} %{EVR}\\n' | sort -V
-    dnf --quiet --cacheonly --setopt=logdir="$logs" repoquery --upgrades --latest-limit=1 --qf 'update %{name}.%{arch} %{evr}\\n' ;;
-  zypper)
-    ls /var/cache/zypp/raw/*/repodata >/dev/null 2>&1 || exit 0
-    ZYPP_READONLY_HACK=1 ZYPP_LOGFILE=/dev/null zypper --non-interactive --no-refresh --xmlout list-updates ;;
-esac`;
+export const LIST_UPDATES = readScript('list-updates.sh', import.meta.url);
 
 /**
  * apt gives a list the time of its server, so the time of the inode counts. It leaves an unchanged list alone; only the stamps of
  * apt-daily, of Ubuntu's hook and of refresh.ts tell of such a refresh.
  */
-const LISTS_AGE = `${MANAGER_SHELL}
-exec 2>/dev/null
-case $manager in
-  apt) ls "$lists"*_Packages* >/dev/null || exit 0; set -- "$lists"*Release "$lists"*_Packages* "$lists"../periodic/update-*stamp ;;
-  dnf) set -- /var/cache/dnf/*/repodata/* /var/cache/libdnf5/*/repodata/* ;;
-  zypper) set -- /var/cache/zypp/raw/*/repodata/repomd.xml ;;
-  *) exit 0 ;;
-esac
-newest=$(stat -c %Z "$@" | sort -n | tail -n 1)
-[ -z "$newest" ] || echo $(($(date +%s) - newest))`;
+const LISTS_AGE = `${MANAGER_SHELL}\n${readScript('lists-age.sh', import.meta.url)}`;
 
 /** apt reads all lists anew, which takes seconds on a slow node. */
 const QUESTION_S = 60;

@@ -6,16 +6,16 @@
  * - `begun` has the boot id and the process id. It is made once, so an id never runs twice.
  * - `output` has all that was printed, `refusal` the lines of `judge`, and `ended` the exit code.
  */
+import { readScript } from '../../os/read-script.ts';
 import type { Question, Answers } from '../tool-output/sections.ts';
 import { err, ok, type Result } from '../result.ts';
-import { quote } from '../shell-word.ts';
+import { defineFunctions, quote, withValues } from '../shell-word.ts';
 import {
   answersOf,
   APT_SHELL,
   APT_TROUBLES,
   BOOT_ID_SCRIPT,
   errorsIn,
-  KEEP_CONFIGURATION,
   MANAGER_SHELL,
   readRefusal,
   saidTo,
@@ -29,7 +29,6 @@ const KEPT_UPDATES = 20;
 const LOCK_WAIT_S = 900;
 /** One answer has at most so many lines of so many bytes, which keeps it below the app's limit for received data. */
 const MOST_LINES = 1500;
-const LINE_BYTES = 400;
 const QUESTION_S = 60;
 
 /** `by_hand` prints a word for the reason why no update can be started here. It needs MANAGER_SHELL. */
@@ -56,107 +55,33 @@ awk 'steps && $5 == "**REMOVE**" { print "Remv", $1 }
   $0 == "" { steps = 1 }' | judge "$(cat "$RINGMASTER_UPDATE/agreed")" > "$RINGMASTER_UPDATE/refusal" || exit
 [ ! -s "$RINGMASTER_UPDATE/refusal" ]`;
 
-/**
- * NEEDRESTART_MODE: Ubuntu's needrestart would restart services, this unit among them. A shell runs a trap after its command has ended,
- * so a shutdown waits for dpkg, and no further step begins.
- */
-// shellcheck allow SC2046: repair_option prints one word or none.
-const RUN = `dir=$1
-export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C RINGMASTER_UPDATE="$dir"
-export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1 NEEDRESTART_MODE=l
-stopping=''
-trap 'stopping=yes' TERM
-echo "$(${BOOT_ID_SCRIPT}) $$" > "$dir/begun.$$" && ln "$dir/begun.$$" "$dir/begun" || exit 0
-rm "$dir/begun.$$"
-sync "$dir/begun" "$dir" "$dir/.."
-exec >> "$dir/output" 2>&1 < /dev/null
-${MANAGER_SHELL}
-${APT_SHELL}
-when_unlocked() {
-  for _ in $(seq ${LOCK_WAIT_S / 5}); do
-    [ -z "$stopping" ] || { echo 'E: The unit was stopped before the update had ended.'; return 1; }
-    before=$(wc -l < "$dir/output")
-    "$@" && return
-    code=$?
-    tail -n +$((before + 1)) "$dir/output" | grep -qE '^E: Could not get lock|^dpkg: error: .* locked by another process' || break
-    sleep 5
-  done
-  return "$code"
-}
-upgrade() {
-  if [ -n "$(unfinished)$(ls "\${status%/*}/updates")" ]; then
-    echo 'dpkg has not finished an earlier installation.'
-    # A package whose dependency is not unpacked yet fails here, and apt-get then installs both.
-    when_unlocked dpkg --admindir="\${status%/*}" ${KEEP_CONFIGURATION.join(' ')} --configure --pending
-  fi
-  # This spares the download of an update that the hook would refuse.
-  simulate 2>/dev/null | judge "$(cat "$dir/agreed")" > "$dir/refusal"
-  [ ! -s "$dir/refusal" ] || return 1
-  when_unlocked apt-get -q -y $(repair_option) -o Dpkg::Use-Pty=0 \\
-    ${KEEP_CONFIGURATION.map((option) => `-o Dpkg::Options::=${option}`).join(' ')} \\
-    -o "DPkg::Pre-Install-Pkgs::=. $dir/check" -o DPkg::Tools::Options::.::Version=2 dist-upgrade
-}
-upgrade
-echo $? > "$dir/ended.new" && sync "$dir/ended.new" "$dir/output" && mv "$dir/ended.new" "$dir/ended" && sync "$dir"`;
+const RUN =
+  defineFunctions({ print_boot_id: BOOT_ID_SCRIPT, find_manager: MANAGER_SHELL }) +
+  withValues(`${APT_SHELL}\n${readScript('run-upgrade.sh', import.meta.url)}`, { lock_tries: LOCK_WAIT_S / 5 });
 
-/**
- * It prints the state, a form feed, the end of the output, a form feed, and the output after line `from`. The process is looked for
- * before its result, which it writes last. systemd is not asked about a unit that has begun: an update may restart systemd too.
- * dpkg draws its progress with carriage returns, so a line begins after the last one.
- */
-const STATE_SHELL = `state() {
-  boot='' pid=''
-  if [ ! -e "$dir/begun" ] && systemctl --quiet is-active "ringmaster-update-\${dir##*/}.service" 2>/dev/null; then echo running; return; fi
-  [ -e "$dir/begun" ] || { echo not-begun; return; }
-  read -r boot pid < "$dir/begun"
-  now=$(${BOOT_ID_SCRIPT})
-  if [ "$boot" = "$now" ] && [ ! -e "$dir/ended" ] && grep -qsaF "$dir/run" "/proc/$pid/cmdline"; then echo running
-  elif [ -s "$dir/ended" ]; then echo ended "$(cat "$dir/ended")"; cat "$dir/refusal" 2>/dev/null
-  elif [ "$boot" = "$now" ]; then echo killed
-  else echo interrupted; fi
-}
-tell() {
-  state
-  printf '\\f'; tail -n 100 "$dir/output" 2>/dev/null | tr -d '\\f'
-  printf '\\f'; tail -n +$(($1 + 1)) "$dir/output" 2>/dev/null | head -n ${MOST_LINES} |
-    sed -E 's/.*\\r(.)/\\1/; s/^(.{${LINE_BYTES}}).+/\\1.../'
-  exit 0
-}
-tell_last() {
-  lines=$(cat "$dir/output" 2>/dev/null | wc -l)
-  from=$((lines > $1 ? lines - $1 : 0))
-  echo from "$from"
-  tell "$from"
-}`;
+const STATE_SHELL =
+  defineFunctions({ print_boot_id: BOOT_ID_SCRIPT }) +
+  withValues(readScript('upgrade-state.sh', import.meta.url), { most_lines: MOST_LINES });
 
 function folderOf(id: string): string {
   if (!/^[A-Za-z0-9][\w.-]{0,63}$/.test(id)) throw new Error(`"${id}" is not a valid update ID.`);
   return `dir=${FOLDER}/${quote(id)}`;
 }
 
+const START_UPGRADE_SCRIPT = readScript('start-upgrade.sh', import.meta.url);
+
 /**
  * Starts the update unless this id has begun, and answers as `stateScript()` does. KillMode and TimeoutStopSec are those of Debian's
  * apt-daily-upgrade.service. systemd refuses a second unit of the same name. `corosync`: the only version of that package which
  * may be installed; null for none.
  */
-// shellcheck allow SC2012: It sorts by time, and folderOf() allows only plain names.
 export function startScript(id: string, mayRemove: readonly string[] = [], corosync?: string | null): string {
   const agreed = ['-', ...mayRemove.map((name) => name.replace(/:.*/, ''))];
   if (corosync !== undefined) agreed.push(`corosync=${corosync ?? ''}`);
-  const command = `${folderOf(id)}
-${MANAGER_SHELL}
-${BY_HAND_SHELL}
-${STATE_SHELL}
-[ "$(state)" = not-begun ] || tell 0
-[ -z "$(by_hand)" ] || { echo by-hand "$(by_hand)"; exit 0; }
-put() { printf '%s\\n' "$2" > "$dir/$1.$$" && mv "$dir/$1.$$" "$dir/$1"; }
-umask 077
-mkdir -p "$dir" && put agreed ${quote(agreed.join(' '))} && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
-ls -t ${FOLDER} | tail -n +${KEPT_UPDATES + 1} | while read -r old; do rm -rf ${FOLDER}/"$old"; done
-said=$(systemd-run --quiet --collect --unit=ringmaster-update-${quote(id)}.service --description='Update of this node (Ringmaster)' \\
-  -p KillMode=process -p TimeoutStopSec=900 -p IgnoreSIGPIPE=no /bin/sh "$dir/run" "$dir" 2>&1) ||
-  [ "$(state)" != not-begun ] || { echo "$said"; exit 1; }
-tell 0`;
+  const command = withValues(
+    `${folderOf(id)}\n${MANAGER_SHELL}\n${BY_HAND_SHELL}\n${STATE_SHELL}\n${START_UPGRADE_SCRIPT}`,
+    { agreed_packages: agreed.join(' '), check_script: CHECK, run_script: RUN, first_removed: KEPT_UPDATES + 1 },
+  );
   return scriptOf([{ name: 'upgrade', command }], QUESTION_S);
 }
 

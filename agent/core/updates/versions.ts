@@ -1,14 +1,10 @@
 /** The kernels of a node and the versions of its programs. The questions are cheap, so the check-up asks them too. */
+import { readScript } from '../../os/read-script.ts';
 import type { Versions } from '../health/observation/on-demand.ts';
 import { MANAGER_SHELL } from './node-shell.ts';
 
 /** Prints a line for each program that is installed, with its name first. */
-export const VERSIONS_SCRIPT = `exec 2>/dev/null
-echo kernel "$(cat /proc/sys/kernel/osrelease)"
-(. /etc/os-release && echo system "$PRETTY_NAME")
-corosync -v | sed -n "s/^Corosync Cluster Engine, version '\\([^']*\\)'.*/corosync \\1/p"
-{ "qemu-system-$(uname -m)" --version || /usr/libexec/qemu-kvm --version; } | sed -n 's/^QEMU emulator version \\([0-9.]*\\).*/qemu \\1/p'
-exit 0`;
+export const VERSIONS_SCRIPT = readScript('versions.sh', import.meta.url);
 
 /** pveversion loads much of Proxmox VE, which takes a second. */
 export const MANAGER_VERSIONS_SCRIPT = `exec 2>/dev/null
@@ -35,27 +31,7 @@ export function readVersions(printed: string): Versions {
  * proxmox-boot-tool pins a kernel in the files that are read here (proxmox-kernel-helper, src/proxmox-boot/functions). Debian may replace a
  * kernel under the same name, and then only `uname -v` has the version of the package that runs.
  */
-export const KERNELS_SCRIPT = `${MANAGER_SHELL}
-exec 2>/dev/null
-running=$(uname -r)
-echo running "$running"
-[ -n "$manager" ] || exit 0
-for image in "$RINGMASTER_ROOT"/boot/vmlinu[xz]-[0-9]* "$RINGMASTER_ROOT"/boot/Image-[0-9]*; do
-  name=\${image##*/}
-  [ ! -f "$image" ] || echo installed "\${name#*-}"
-done
-for image in "$RINGMASTER_ROOT"/lib/modules/*/vmlinuz; do
-  name=\${image%/*}
-  [ ! -f "$image" ] || echo installed "\${name##*/}"
-done
-for pin in next-boot-pin proxmox-boot-pin; do echo pinned "$(head -n 1 "$RINGMASTER_ROOT/etc/kernel/$pin")"; done
-if [ $manager = apt ]; then
-  uname -v | sed -n 's/.* Debian \\([0-9][^ ]*\\) .*/built \\1/p'
-  echo packaged "$(dpkg-query --admindir="\${status%/*}" -W -f='\${Version}' "linux-image-$running")"
-fi
-for flag in reboot-required reboot-needed; do [ ! -e "$RINGMASTER_ROOT/run/$flag" ] || echo flag $flag; done
-sed 's/^/asks /' "$RINGMASTER_ROOT/run/reboot-required.pkgs"
-exit 0`;
+export const KERNELS_SCRIPT = `${MANAGER_SHELL}\n${readScript('kernels.sh', import.meta.url)}`;
 
 export interface Kernel {
   readonly running: string;

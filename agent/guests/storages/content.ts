@@ -1,4 +1,5 @@
 /** Lists what is on a storage, with the names and formats of Proxmox VE (pve-storage, Plugin.pm, list_volumes). */
+import { readScript } from '../../os/read-script.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
 import {
@@ -19,18 +20,7 @@ export interface StoredFile {
   readonly changedMs: number;
 }
 
-/** The arguments are pairs of a content and its folder. A qcow2 image has its virtual size at byte 24 (QEMU, qcow2.txt). */
-const LIST = `while [ $# -gt 0 ]; do
-  line="|$1|%y|%s|%T@|%P\\\\0"
-  if [ ! -d "$2" ]; then :
-  elif [ "$1" = images ]; then
-    find -L "$2" -ignore_readdir_race -mindepth 2 -maxdepth 2 \\
-      \\( -type f -name '*.qcow2' -exec od -An -j24 -N8 --endian=big -tu8 {} \\; -o -true \\) -printf "$line" || exit
-  else
-    find -L "$2" -ignore_readdir_race -mindepth 1 -maxdepth 1 -printf "$line" || exit
-  fi
-  shift 2
-done`;
+const LIST = readScript('list-content.sh', import.meta.url);
 
 const LIST_MS = 20_000;
 

@@ -5,6 +5,7 @@
 import { constants } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { readScript } from '../../os/read-script.ts';
 import { DISK_JOB_MS, failureOf, startProgram } from '../../os/run-program.ts';
 import { runLimited, spaceAt } from './limited-script.ts';
 
@@ -19,18 +20,7 @@ const on = (path: string, script: string, args: readonly string[] = [], input = 
  * NFS caches that a name is missing although another node has made it since (nfs(5), "Directory entry caching"). Linux 7.2 with a
  * directory delegation did so for minutes. A listing of the folder above renews that cache.
  */
-export const LOOK = `found() {
-  said=$(stat "$@" 2>&1) && { echo "$said"; return; }
-  case $said in *'No such file'* | *'Not a directory'*) return 1 ;; *) echo "$said" >&2; exit 1 ;; esac
-}
-look() {
-  found "$@" && return
-  for above; do :; done
-  until [ -e "$above" ]; do above=$(dirname -- "$above"); done
-  [ "$(stat -f -c %T -- "$above")" = nfs ] && ls -f -- "$above" > /dev/null && found "$@"
-  return 0
-}
-`;
+export const LOOK = `${readScript('look.sh', import.meta.url)}\n`;
 
 export interface FileFacts {
   readonly kind: 'file' | 'folder' | 'link' | 'other';

@@ -1,6 +1,8 @@
 /** Finds a node's watchdog, and gives a node without a card the kernel's softdog, to which Proxmox VE falls back too. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { readScript } from '../../os/read-script.ts';
+import { defineFunctions } from '../../core/shell-word.ts';
 import { LOAD_SOFTDOG, LOADS_SOFTDOG, SOFTDOG_DROP_IN } from '../../core/conf/watchdogs/softdog.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
@@ -23,17 +25,8 @@ ${LOAD_SOFTDOG}
  * Prints "watchdog" and a `Watchdog`. It opens no device, because opening arms it, and loads nothing. The first namespace of processes
  * has a fixed inode (PROC_PID_INIT_INO in linux/proc_ns.h). A node of a lab has a network of its own.
  */
-export const WATCHDOG_SHELL = `if [ -e /dev/watchdog ]; then
-  if [ ! -d /sys/module/softdog ] || [ "$(cat /sys/class/watchdog/watchdog0/identity 2>/dev/null || echo Software Watchdog)" != 'Software Watchdog' ]
-  then echo watchdog card
-  elif [ ! -e /sys/module/softdog/initstate ] || ${LOADS_SOFTDOG}
-  then echo watchdog softdog
-  else echo watchdog softdog until reboot; fi
-elif [ "$(readlink /proc/self/ns/pid)" != 'pid:[4026531836]' ] || [ "$(readlink /proc/self/ns/net)" != "$(readlink /proc/1/ns/net)" ] ||
-  [ "$(systemd-detect-virt --container 2>/dev/null)" != none ]
-then echo watchdog container
-elif modinfo softdog >/dev/null 2>&1; then echo watchdog loadable
-else echo watchdog none; fi`;
+export const WATCHDOG_SHELL =
+  defineFunctions({ loads_softdog: LOADS_SOFTDOG }) + readScript('watchdog.sh', import.meta.url);
 
 /** `answer`: what WATCHDOG_SHELL prints, among other lines. */
 export const readWatchdog = (answer: string): Watchdog =>

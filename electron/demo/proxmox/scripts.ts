@@ -136,7 +136,7 @@ function rollBack({ cluster, server }: Call, quoted = ''): string {
 }
 
 const TRIAL_STEPS: readonly Rule[] = [
-  [/^echo \$\(\( \$\(now\) \+ (\d+) \)\) > \S+\/deadline\nstart_rollback_timer/m, startTimer],
+  [/^within_s=(\d+)$[^]*^start_rollback_timer /m, startTimer],
   [/^echo \$\(\( \$\(now\) \+ (\d+) \)\) > .* echo (\w+) > \S+\/phase$/m, moveDeadline],
   [/^least=\$\(\( \$\(now\) \+ (\d+)/m, moveDeadline],
   [
@@ -189,7 +189,7 @@ const CHANGES: readonly Rule[] = [
     ({ server }, kept = '') => void Object.assign(server, { hold: kept, isWatchdogArmed: false }),
   ],
   [/^\(echo (\S+) > \S+ringmaster-kept\)/m, ({ server }, ring = '') => void (server.keptRing = ring)],
-  [/ringmaster-hold\.lifted[^]*-ge (\d+) \] && exit 0/, liftHold],
+  [/-ge (\d+) \] && exit 0[^]*\$hold_file\.lifted/, liftHold],
   [/^\(rm -f \S+ringmaster-hold /m, ({ server }) => void (server.hold = null)],
   [/^read -r other$|^sqlite3 db 'SELECT version/m, () => ''],
   [/^request_disarm$/m, ({ cluster }) => void (cluster.isDisarmed = true)],

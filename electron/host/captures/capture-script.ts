@@ -2,13 +2,14 @@
  * Writes the collector as one shell script that an administrator can read and run. It has the questions of the observation, the health
  * check, the editor's host checks and the repair, unchanged. Only the names and addresses in them are read on the node. Pure.
  */
+import { readScript } from '../../../agent/os/read-script.ts';
 import { machineScript, STORAGE_SCRIPT } from '../../../agent/core/conf/index.ts';
 import { HIDE_KEY_SED } from '../../../agent/core/conf/inline-key.ts';
 import { NO_FILE, type Question } from '../../../agent/core/tool-output/sections.ts';
 import { questionsFor, QUESTION_S } from '../../../agent/core/read-host/full-check/questions.ts';
 import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/read-host/observation/questions.ts';
 import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
-import { quote } from '../../../agent/core/shell-word.ts';
+import { defineFunctions, quote, withValues } from '../../../agent/core/shell-word.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { listNetworkQuestions } from '../../../agent/core/read-host/full-check/network-questions.ts';
@@ -27,7 +28,6 @@ const KEY_FILE = 'KEY_FILE';
 
 const withVariables = (command: string): string =>
   command
-    .replace(new RegExp(`^(\\w+) ${NAME} &$`, 'm'), 'for name in $names; do $1 "$name" & done')
     .replace(`=${PEER}`, '=${first_peer:-localhost}')
     .replace(
       `for link in ${LINK}`,
@@ -101,32 +101,24 @@ const INTRODUCTION = `#!/bin/sh
 # and of the tasks of failed HA guests, and what the agents of failed Pacemaker resources and fence devices have logged.
 # It has no keys and no passwords: see hide_secrets. Do not edit it, because Ringmaster offers no repair for a changed capture.`;
 
+const COLLECT_SCRIPT = readScript('collect.sh', import.meta.url);
+
 /** The order is that of the live app, where a question that hangs in /etc/pve must not disturb the observation. */
 export function formatCaptureScript(): string {
   const machine = { name: 'facts', command: `${machineScript([NAME])}\n${STORAGE_SCRIPT}` };
   const again = [...CLOCK_QUESTIONS, ...pickQuestions('now', 'guests', 'monitor')];
-  return `${INTRODUCTION}
-
-${CAPTURE_SHELL.replace(/^(?:#.*\n)+\n*/, '').replace('HIDE_KEY_SED', () => HIDE_KEY_SED)}
-collect() {
-echo "${CAPTURE_HEADER} ${CAPTURE_VERSION} $mark"
-ask capture/hostname 4 'uname -n'
-ask capture/start 4 'date +%s'
-ask capture/agent 4 '[ ! -e /var/lib/ringmaster/current ] || echo installed'
-ask capture/report 30 <<'END'
-${AGENT_REPORT}
-END
-${[
-  formatGroup('observation', 'The cluster as this node sees it', [...CLOCK_QUESTIONS, ...QUESTIONS], QUESTION_S),
-  formatGroup('machine', 'Host checks of the editor', [machine], QUESTION_S),
-  formatGroup('check', 'Health check', listCheckQuestions(), QUESTION_S),
-  formatGroup('repair', 'Evidence for a repair', listRepairQuestions(), REPAIR_QUESTION_S),
-  formatGroup('again', 'A second reading, which shows what lasts', again, QUESTION_S),
-].join('')}
-ask capture/end 4 'date +%s'
-echo "$mark done"
-}
-
-collect </dev/null | hide_secrets | add_checksums
-`;
+  const groups = [
+    `ask capture/report 30 <<'END'\n${AGENT_REPORT}\nEND\n`,
+    formatGroup('observation', 'The cluster as this node sees it', [...CLOCK_QUESTIONS, ...QUESTIONS], QUESTION_S),
+    formatGroup('machine', 'Host checks of the editor', [machine], QUESTION_S),
+    formatGroup('check', 'Health check', listCheckQuestions(), QUESTION_S),
+    formatGroup('repair', 'Evidence for a repair', listRepairQuestions(), REPAIR_QUESTION_S),
+    formatGroup('again', 'A second reading, which shows what lasts', again, QUESTION_S),
+  ];
+  return [
+    `${INTRODUCTION}\n`,
+    CAPTURE_SHELL.replace(/^(?:#.*\n)+\n*/, '').replace('HIDE_KEY_SED', () => HIDE_KEY_SED),
+    defineFunctions({ ask_all: groups.join('') }),
+    withValues(`${COLLECT_SCRIPT}\n`, { capture_header: `${CAPTURE_HEADER} ${CAPTURE_VERSION}` }),
+  ].join('\n');
 }

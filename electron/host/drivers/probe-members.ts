@@ -2,8 +2,9 @@
  * Tests /etc/pve on every node of a Proxmox VE cluster, in a limited time. A node that the app is not connected to is tested through
  * one that it is connected to, with the SSH keys that the nodes have for each other.
  */
+import { readScript } from '../../../agent/os/read-script.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { quote, quoteAll } from '../../../agent/core/shell-word.ts';
+import { quote, quoteAll, withValues } from '../../../agent/core/shell-word.ts';
 import type { ClusterMember } from '../api.ts';
 import { NODE_SHELL } from '../node-scripts/scripts.ts';
 import type { SshConnection } from '../ssh/connection.ts';
@@ -11,42 +12,18 @@ import type { SshConnection } from '../ssh/connection.ts';
 const ACCESS_S = 6;
 const LOGIN_S = 12;
 
+const PROBE_MEMBER_SCRIPT = readScript('probe-member.sh', import.meta.url);
+
 /**
  * `timeout` exits with 124 or 137. A pmxcfs that could not write its database leaves the group pve_dcdb_v1 (dcdb_deliver in
  * src/pmxcfs/dcdb.c), but still answers reads, and /etc/pve/.members still lists it as online.
  */
-const probeScript = (writes: boolean): string => `${NODE_SHELL}
-members=$(ring)
-echo "ring $members"
-echo "cluster $(limited 5 corosync-cmapctl -g totem.cluster_name 2>/dev/null | sed 's/^[^=]*= //')"
-echo "group $(limited 5 corosync-cpgtool 2>/dev/null | awk '/^[^ \\t]/ { inside = /^pve_dcdb_v1/; next } inside { printf "%s ", $2 }')"
-limited ${ACCESS_S} cat /etc/pve/corosync.conf >/dev/null 2>&1 </dev/null
-status=$?
-echo "read $status"
-${writes ? WRITE_TEST : ''}`;
+const probeScript = (writes: boolean): string =>
+  withValues(`${NODE_SHELL}\n${PROBE_MEMBER_SCRIPT}\n${writes ? WRITE_TEST : ''}`, { access_s: ACCESS_S });
 
-/** A write can fail for a moment while the membership changes. */
-const WRITE_TEST = `case $members in yes*) ;; *) exit 0 ;; esac
-[ "$status" = 0 ] || exit 0
-for _ in 1 2 3; do
-  limited ${ACCESS_S} sh -c ': > "$1" && rm -f "$1"' sh "/etc/pve/ringmaster-write-test.$(uname -n).$$" >/dev/null 2>&1 </dev/null
-  status=$?
-  case $status in 0 | 124 | 137) break ;; esac
-  sleep 1
-done
-echo "write $status"`;
+const WRITE_TEST = readScript('write-test.sh', import.meta.url);
 
-/** The host keys are those that pvecm uses (PVE/SSHInfo.pm). "login 0" shows that the node's sshd has let the command run. */
-const RELAY = `probe_node() {
-  node=$1 address=$2
-  set --
-  keys=/etc/pve/nodes/$node/ssh_known_hosts
-  ! limited 3 test -f "$keys" || set -- -o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none
-  printf 'echo login 0\\n%s\\n' "$script" |
-    limited "$login_s" ssh -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \\
-      -o ControlMaster=no -o ControlPath=none -o "HostKeyAlias=$node" "$@" "root@$address" sh -s 2>/dev/null
-  echo "ssh $?"
-}`;
+const RELAY = readScript('relay-probe.sh', import.meta.url);
 
 export interface MemberProbe {
   readonly clusterName: string;

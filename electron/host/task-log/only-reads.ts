@@ -5,7 +5,7 @@
 import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
 
 const READERS = [
-  /^(?::|true|false|exit|return|break|continue|echo|printf|read|sleep|test|\[|set -\w+|export|umask|cd|command -v|wait)(?: |$)/,
+  /^(?::|true|false|exit|return|break|continue|echo|printf|read|sleep|test|\[|set -[\w-]+|shift|export|umask|cd|command -v|wait)(?: |$)/,
   /^(?:cat|grep|head|tail|cut|tr|wc|ls|stat|cmp|diff|sha256sum|base64|uname|id|pidof|pgrep|readlink|getent|ping|ss|df|findmnt|mountpoint|dpkg-query|rpm -q\w*)(?: |$)/,
   /^(?:sed(?!.* -\w*i)|sort(?!.* -\w*o)|awk|find(?!.* -(?:delete|exec))|journalctl(?!.* --(?:vacuum|rotate)))(?: |$)/,
   /^(?:hostname(?: -[fsiI])?|date(?: -u)?(?: \+\S*)?|ip (?:-\S+ )*(?:addr|address|link|route)(?: (?:show|get)\b.*)?)$/,
@@ -27,10 +27,11 @@ function onlyReads(command: string): boolean {
 
 /** Keywords, assignments and time limits before the name of a program. */
 const PREFIX =
-  /^(?:(?:if|then|elif|else|fi|while|until|do|done|esac|!|for \w+ in.*|case .*|\w+=\S*|limited \S+|timeout (?:-k \d+ )?\d+)(?: |$))*/;
+  /^(?:(?:if|then|elif|else|fi|while|until|do|done|esac|!|for \w+(?: in.*)?|case .*|\w+=\S*|limited \S+|timeout (?:-k \d+ )?\d+)(?: |$))*/;
 
 export function changesNothing(script: string): boolean {
-  const code = script
+  const hasTrial = script.includes(`trial=${TRIAL_DIRECTORY}\n`);
+  const code = (hasTrial ? script.replaceAll('$trial/', `${TRIAL_DIRECTORY}/`) : script)
     .replace(/^\s*(?:#.*|\. (?:[\w-]+\.sh|"\$dir\/settings"))$/gm, '')
     .replace(/\$\(\((?:[^()]|\$\(now\))*\)\)/g, '0')
     .replace(/\$\{[^}`(]*\}/g, '$x')
@@ -47,7 +48,10 @@ export function changesNothing(script: string): boolean {
     commands.push(found[1] ?? '');
     rest = rest.replace(found[0], 'x');
   }
+  // The commands in the body of a function are checked where it is defined.
+  const functions = new Set(code.match(/^\w+(?=\(\) \{$)/gm));
   return [...commands, rest]
     .flatMap((list) => list.split(/[\n;|&(){}`]/))
-    .every((command) => onlyReads(command.trim().replace(/\s+/g, ' ').replace(PREFIX, '')));
+    .map((command) => command.trim().replace(/\s+/g, ' ').replace(PREFIX, ''))
+    .every((command) => functions.has(command) || onlyReads(command));
 }

@@ -1,6 +1,7 @@
 /** Scripts that make tiny guests on nodes of the lab, with the same files that `qm` and `pct` write. */
 import { dirname } from 'node:path';
-import { quote } from '../../../agent/core/shell-word.ts';
+import { readScript } from '../../../agent/os/read-script.ts';
+import { quote, withValues } from '../../../agent/core/shell-word.ts';
 import { SHARED_STORAGE } from '../ha/equipment.ts';
 
 // Makes the disk of a virtual machine that is one boot sector long and needs no kernel, so that it starts in a second
@@ -61,34 +62,13 @@ export function readPulse(text: string): Pulse | null {
 }
 
 /** lxc-stop(1) asks the container to stop by sending SIGPWR to its first process. */
-const INIT = `#!/bin/sh
-trap 'exit 0' PWR TERM
-seconds=0
-while :; do
-  seconds=$((seconds + 1))
-  echo "$seconds" > /seconds
-  sleep 1 &
-  wait $!
-done
-`;
+const INIT = readScript('tiny-init.sh', import.meta.url);
 
 /**
  * This script makes, in the folder $1, the root of a container that needs no download: a shell that counts seconds
  * until it is asked to stop.
  */
-export const TINY_ROOT = `set -eu
-mkdir -p "$1"
-cd "$1"
-mkdir -p bin sbin dev etc proc sys run tmp
-for program in sh sleep; do
-  file=$(command -v "$program")
-  cp -L "$file" bin/
-  for library in $(ldd "$file" | grep -o '/[^ )]*'); do mkdir -p ".\${library%/*}"; cp -Ln "$library" ".$library"; done
-done
-cat > sbin/init <<'END'
-${INIT}END
-chmod 755 sbin/init
-`;
+export const TINY_ROOT = withValues(readScript('tiny-root.sh', import.meta.url), { init_program: INIT });
 
 /** The disk has data only in its first sectors; the rest is zeros. */
 const USED = 1024;
@@ -119,15 +99,10 @@ export const sharedVmScript = (node: string, vmid: number, options: readonly str
   vmScript(node, vmid, options, SHARED_STORAGE);
 
 /** Adds that storage to storage.cfg, unless it is there. */
-export const SHARED_STORAGE_SCRIPT = `grep -qsx 'dir: ${SHARED_STORAGE.id}' /etc/pve/storage.cfg || cat >> /etc/pve/storage.cfg << 'END'
-
-dir: ${SHARED_STORAGE.id}
-\tpath ${SHARED_STORAGE.path}
-\tcontent images,rootdir
-\tshared 1
-\tis_mountpoint 1
-END
-`;
+export const SHARED_STORAGE_SCRIPT = withValues(readScript('add-shared-storage.sh', import.meta.url), {
+  id: SHARED_STORAGE.id,
+  path: SHARED_STORAGE.path,
+});
 
 export function containerScript(node: string, vmid: number, options: readonly string[]): string {
   const volume = `${vmid}/subvol-${vmid}-disk-0.subvol`;

@@ -3,6 +3,8 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readScript } from '../../../agent/os/read-script.ts';
+import { withValues } from '../../../agent/core/shell-word.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { isRunning, kill, readIdentity } from '../processes.ts';
 import type { LabPaths } from '../state.ts';
@@ -30,14 +32,10 @@ for _ in $(seq 600); do [ -e /run/ringmaster/supervisor.sock ] || break; sleep 0
 exec sh ${EQUIPMENT_IN_NODE}/fence_lab -o reboot -n "$(hostname)"
 `;
 
-/** A node runs this at its boot. Pacemaker looks for fence agents only in /usr/sbin, which the node shares with this machine. */
-const ATTACH = `set -eu
-mkdir -p ${SHARED_STORAGE.path} /run/fence-agents
-mount --bind ${EQUIPMENT_IN_NODE}/storage ${SHARED_STORAGE.path}
-cp ${EQUIPMENT_IN_NODE}/fence_lab /run/fence-agents/
-install -D ${EQUIPMENT_IN_NODE}/reboot /etc/ringmaster/reboot
-mount -t overlay overlay -o lowerdir=/run/fence-agents:/usr/sbin /usr/sbin
-`;
+const ATTACH = withValues(readScript('attach.sh', import.meta.url), {
+  storage: SHARED_STORAGE.path,
+  equipment: EQUIPMENT_IN_NODE,
+});
 
 export const isEquipped = ({ equipment }: LabPaths): boolean => existsSync(join(equipment, 'attach.sh'));
 

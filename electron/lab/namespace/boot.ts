@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { quoteAll } from '../../../agent/core/shell-word.ts';
+import { readScript } from '../../../agent/os/read-script.ts';
+import { withValues } from '../../../agent/core/shell-word.ts';
 import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { EQUIPMENT_IN_NODE } from '../ha/fence-agent.ts';
@@ -156,6 +157,8 @@ const DEVICES = [
   ...Array.from({ length: 16 }, (_, index) => `loop${index}`),
 ] as const;
 
+const INIT_SCRIPT = readScript('init.sh', import.meta.url);
+
 /**
  * The script of a node's first process. A shell is enough: while it waits for sshd it reaps all orphans (dash and bash
  * both wait for any child), and when it is killed the kernel kills the whole node (pid_namespaces(7)). It starts in the
@@ -163,69 +166,13 @@ const DEVICES = [
  * keeps mount(8) from making them absolute, because the lab may itself be below /var or /tmp, which get covered on the
  * way.
  */
-// shellcheck allow SC2046: The names of these devices have no spaces.
-export const initScript = (): string => `#!/bin/sh
-# First process of a Ringmaster lab node. Runs in the node's directory; $1 is its name.
-set -eu
-
-# Process id as the machine sees it: /proc is still the machine's.
-read -r self < /proc/self/stat
-read -r boot < /proc/sys/kernel/random/boot_id
-printf '%s\\n%s\\n' "$self" "$boot" > ${PID_FILE}.new
-mv ${PID_FILE}.new ${PID_FILE}
-
-mount -t proc -o nosuid,nodev,noexec proc /proc
-# Names of other labs' namespaces would be kept alive by this copy of the mount table.
-umount -R -l /run/netns 2>/dev/null || :
-mount -t tmpfs -o mode=755,nosuid,nodev tmpfs /run
-mkdir -m 1777 /run/lock
-mkdir /run/sshd
-mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs /tmp
-# A device file here would be one of the machine.
-mkdir /run/dev
-mount -t tmpfs -o mode=755,nosuid tmpfs /run/dev
-(cd /dev && cp -a --parents $(ls -d ${quoteAll(DEVICES)} 2>/dev/null) /run/dev)
-mkdir /run/dev/pts /run/dev/shm
-ln -s pts/ptmx /run/dev/ptmx
-ln -s /proc/self/fd /run/dev/fd
-ln -s fd/0 /run/dev/stdin
-ln -s fd/1 /run/dev/stdout
-ln -s fd/2 /run/dev/stderr
-mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs /run/dev/shm
-mount -t devpts -o newinstance,ptmxmode=666,mode=620,gid=5 devpts /run/dev/pts
-mount --move /run/dev /dev
-rmdir /run/dev
-# It shows the network interfaces of the namespace that mounts it. The machine's cgroups stay out of the node: lxc and libvirt run
-# without cgroups, and would otherwise make theirs among those of the machine.
-umount -R -l /sys
-mount -t sysfs -o nosuid,nodev,noexec sysfs /sys
-mount -t fusectl -o nosuid,nodev,noexec fusectl /sys/fs/fuse/connections || :
-[ ! -d ../../equipment ] || { mkdir ${EQUIPMENT_IN_NODE}; mount -c --bind ../../equipment ${EQUIPMENT_IN_NODE}; }
-[ ! -d ${OCF_AGENTS} ] || mount -c --bind ${OCF_AGENTS} /${OCF_AGENTS}
-${PRIVATE_DIRECTORIES.map((path) => `mount -c --bind ${path} /${path}`).join('\n')}
-# A node is a free host, also on a machine that has Proxmox VE.
-for owned in /usr/bin/pmxcfs /lib/systemd/system/pve-cluster.service; do
-  [ ! -f "$owned" ] || mount --bind /dev/null "$owned"
-done
-# The node may have been renamed.
-read -r name < /etc/hostname || name=$1
-printf '%s' "$name" > /proc/sys/kernel/hostname
-cd /
-# A kernel without overlayfs gives the node no fence agent, and the rest works.
-[ ! -f ${EQUIPMENT_IN_NODE}/attach.sh ] || sh ${EQUIPMENT_IN_NODE}/attach.sh || :
-[ ! -x /etc/rc.local ] || /etc/rc.local
-
-agent=/var/lib/ringmaster/current/ringmaster-agent
-if [ -x "$agent" ]; then "$agent" supervise --detach < /dev/null & fi
-# On a machine systemd starts it: this host is the QDevice of a cluster on Corosync.
-if [ -f /etc/corosync/qnetd/nssdb/qnetd-cacert.crt ]; then mkdir /run/corosync-qnetd; corosync-qnetd < /dev/null; fi
-
-while :; do
-  # A node whose log cannot be opened must still be reached.
-  log=/var/log/sshd.log
-  true >> $log || log=/dev/null
-  /usr/sbin/sshd -D -e < /dev/null >> $log 2>&1 &
-  wait $! || :
-  sleep 1
-done
-`;
+export function initScript(): string {
+  const script = withValues(INIT_SCRIPT, {
+    pid_file: PID_FILE,
+    equipment: EQUIPMENT_IN_NODE,
+    ocf_agents: OCF_AGENTS,
+    private_directories: PRIVATE_DIRECTORIES.join(' '),
+    devices: DEVICES.join(' '),
+  });
+  return `#!/bin/sh\n${script}\n`;
+}

@@ -141,7 +141,7 @@ test('a guest runs while it has a process, and is leaving only while its migrati
   write('sys/fs/cgroup/qemu.slice/101.scope/cgroup.procs', pid);
   write('run/qemu-server/102.pid', `${process.pid}\n`);
   write('run/qemu-server/104.pid', pid);
-  const guests = run(commandOf('guests').replaceAll(/ \/(?=run|sys|var)/g, ` ${root}/`));
+  const guests = run(commandOf('guests').replaceAll(/(?<=[ '])\/(?=run|sys|var)/g, `${root}/`));
   assert.deepEqual(valueOf(observe({ ...proxmox(), guests }).observation.guests), {
     running: ['vm:100', 'vm:101', 'ct:200'],
     leaving: ['vm:100'],

@@ -298,7 +298,7 @@ test('the app lets no node lead its own trial while it is connected to another',
 
 test("the rollback of ifupdown restores the card's way to its link-local address", () => {
   const trial = { program: 'ifupdown', files: [], aliases: [], card, bridge: 'b', folder: '/x', withinS: 10 } as const;
-  assert.match(trialScript(trial), /> addr_gen_mode[^]*ifdown[^]*roll_back\(\)[^]*cat addr_gen_mode > [^]* ifup /);
+  assert.match(trialScript(trial), /> addr_gen_mode[^]*ifdown[^]*switch_back\(\)[^]*cat addr_gen_mode > [^]* ifup /);
 });
 
 test('all that a bridge lacks is named', () => {

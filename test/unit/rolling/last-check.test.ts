@@ -72,8 +72,8 @@ function ofShell({ boot, guests, installers, isQuorate, isRebooting, ring }: Sta
     const script = rebootScript(order, { author: 'root', kind: 'reboot' } as Run)
       // The agent runs this same text, and test/unit/may-stop tries it on real locks.
       .replace(INSTALLERS_SHELL, `echo ${installers.join(' ')}`)
-      .replaceAll(/ \/(run|etc)\//g, ' ./$1/');
-    const standIns = 'limited() { cat quorumtool; }\nlogger() { :; }\nsystemctl() { echo "$*" > rebooted; }';
+      .replaceAll(/(?<=[ =])\/(run|etc)\//g, './$1/');
+    const standIns = 'limited() { cat quorumtool; }\nlogger() { :; }\nsystemctl() { echo "$*" > rebooted; }\n';
     const env = { PATH: process.env['PATH'], RINGMASTER_ROOT: root };
     const ran = spawnSync('sh', ['-c', `${NODE_SHELL}${standIns}${script}`], { cwd: root, env, encoding: 'utf8' });
     assert.equal(ran.stderr, '');

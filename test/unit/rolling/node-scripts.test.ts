@@ -8,7 +8,7 @@ import { nodeQuestions, readNode } from '../../../electron/host/drivers/adopted/
 import { CephNode } from '../ceph/ceph-node.ts';
 
 const inFolder = ({ root, shell }: CephNode, script: string): Promise<string> =>
-  shell(script.replace(/(?<= )\/(run|etc)\//g, `${root}/$1/`));
+  shell(script.replace(/(?<=[ =])\/(run|etc)\//g, `${root}/$1/`));
 
 test("a colleague's app reads the author CORP\\carl whole, and the reboot after it", async (context) => {
   const node = new CephNode(context).write('run/ringmaster-rolling/reboot-ordered', '');

@@ -2,10 +2,14 @@
  * Finds the settings that Corosync stores in cmap although knet has rejected them. The reload succeeds, and only the log tells
  * (exec/totemknet.c of Corosync).
  */
+import { readScript } from '../../../os/read-script.ts';
+import { withValues } from '../../shell-word.ts';
 import { cmapOf } from '../../conf/index.ts';
 
 /** Enough for the reload of a large cluster with debug logging. */
 const TAIL_BYTES = 2_000_000;
+
+const COROSYNC_LOG_SCRIPT = readScript('corosync-log.sh', import.meta.url);
 
 /**
  * Prints what Corosync has logged since this second of the node's own clock, from the journal and from its log files. Lines of a file
@@ -13,21 +17,7 @@ const TAIL_BYTES = 2_000_000;
  */
 export function corosyncLogScript(sinceSecond: number): string {
   const since = Math.max(0, Math.floor(sinceSecond));
-  return `PATH=$PATH:/usr/sbin:/sbin; LC_ALL=C; export PATH LC_ALL
-root=\${RINGMASTER_ROOT:-}
-{
-  [ -n "$root" ] || timeout 3 journalctl --quiet --no-pager -o cat --since=@${since} -t corosync
-  logfile=$(sed -n 's/^[[:space:]]*logfile:[[:space:]]*//p' "$root/etc/corosync/corosync.conf" | head -n 1)
-  for file in "\${logfile:-/var/log/corosync/corosync.log}" /var/log/ringmaster/supervisor.log /var/log/syslog /var/log/messages; do
-    [ ! -f "$root$file" ] || tail -c ${TAIL_BYTES} "$root$file"
-  done | grep -aE '\\[[A-Z]+ *\\] ' | awk -v from="$(date -d @${since} +%m%d%H%M%S)" -v to="$(date +%m%d%H%M%S)" '
-    { time = "" }
-    $3 ~ /^[0-9][0-9]:/ { time = sprintf("%02d%02d%s", (index("JanFebMarAprMayJunJulAugSepOctNovDec", $1) + 2) / 3, $2, substr($3, 1, 8)) }
-    $1 ~ /^[0-9]+-[0-9]+-[0-9]+T/ { time = substr($1, 6, 14) }
-    { gsub(/[-T:]/, "", time); isAfter = time + 0 >= from + 0; isBefore = time + 0 <= to + 0 }
-    time != "" && (from + 0 <= to + 0 ? isAfter && isBefore : isAfter || isBefore)'
-} 2>/dev/null
-true`;
+  return withValues(COROSYNC_LOG_SCRIPT, { since, tail_bytes: TAIL_BYTES });
 }
 
 /** A message of the log, and the cmap keys that can cause it. */

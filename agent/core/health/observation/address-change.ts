@@ -1,4 +1,5 @@
 /** The state of an address change on one host, as its rollback timer keeps it (electron/host/node-scripts/address-change.sh). Pure. */
+import { readScript } from '../../../os/read-script.ts';
 
 /** `nodes`: the vote or the rollback needs other nodes. `commands`: the administrator must save the address. `other`: it is overdue. */
 type Obstacle = 'nodes' | 'commands' | 'other';
@@ -17,13 +18,7 @@ export interface AddressChange {
 }
 
 /** Runs in the timer's directory. Prints nothing before the change has touched the node, and after it has ended. */
-export const ADDRESS_CHANGE_SHELL = `if [ -e address-change.sh ]; then
-  [ ! -s outcome ] && { [ -e added ] || [ -e linked ]; } || exit 0
-  echo address-change
-  for name in decided obstacle commands; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"; done
-  grep '^link_addresses=' settings
-  exit 0
-fi`;
+export const ADDRESS_CHANGE_SHELL = readScript('address-change-state.sh', import.meta.url);
 
 export function readAddressChange(output: string): AddressChange | null {
   const lines = output.split('\n');

@@ -1,4 +1,6 @@
 /** No package manager works on the node, and dpkg has finished all that it began. A reboot in the middle may leave a kernel without its initrd. */
+import { readScript } from '../../../os/read-script.ts';
+import { defineFunctions } from '../../shell-word.ts';
 import { listed } from '../../conf/named-node.ts';
 import { INSTALLERS_SHELL } from '../../updates/node-shell.ts';
 import { costs, prevents } from '../reasons.ts';
@@ -13,14 +15,7 @@ interface Packages {
 }
 
 /** dpkg keeps its journal in the folder `updates` until it ends in order. The letters of a status are those of dpkg-query(1). */
-const SCRIPT = String.raw`admin=$RINGMASTER_ROOT/var/lib/dpkg
-[ -s "$admin/status" ] || [ -d "$RINGMASTER_ROOT/var/lib/rpm" ] || [ -d "$RINGMASTER_ROOT/usr/lib/sysimage/rpm" ] || exit 0
-(${INSTALLERS_SHELL}) | sed 's/^/installer /'
-[ -s "$admin/status" ] || exit 0
-echo "log $(stat -c %s "$RINGMASTER_ROOT/var/log/dpkg.log" 2>/dev/null)"
-all=$(dpkg-query --admindir="$admin" -W -f='${'$'}{db:Status-Abbrev} ${'$'}{Package}\n' 2>&1) || { echo "$all"; exit 1; }
-printf '%s\n' "$all" | sed -n 's/^\(.[HUFWt].\|..R\) /unfinished /p'
-[ -z "$(ls "$admin/updates" 2>/dev/null)" ] || echo journal`;
+const SCRIPT = defineFunctions({ list_installers: INSTALLERS_SHELL }) + readScript('packages.sh', import.meta.url);
 
 const NAMED = 5;
 

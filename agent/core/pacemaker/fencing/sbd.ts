@@ -1,4 +1,6 @@
 /** Reads and writes the settings of sbd, the daemon that feeds a node's watchdog (sbd(8) 1.5.2). Pure. */
+import { readScript } from '../../../os/read-script.ts';
+import { withValues } from '../../shell-word.ts';
 import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 
@@ -15,15 +17,7 @@ export const SBD_FILES = [SBD_FILE, '/etc/sysconfig/sbd'] as const;
  * Prints what `readSbd` reads. It neither runs sbd nor opens the watchdog, because opening arms it. When /bin/sh is bash 5.3, kill
  * succeeds for an argument that is no number.
  */
-export const SBD_SHELL = `sbd_pid=$(tr -d ' ' 2>/dev/null < /run/sbd.pid) || :
-if pidof sbd >/dev/null 2>&1 || { [ "$sbd_pid" -gt 0 ] && kill -0 "$sbd_pid"; } 2>/dev/null; then echo sbd-runs; fi
-if [ -L /etc/systemd/system/corosync.service.requires/sbd.service ]; then echo sbd-enabled; fi
-for file in ${SBD_FILES.join(' ')}; do
-  [ -f "$file" ] || continue
-  echo sbd-file
-  if [ -e /run/sbd.pid ] && [ "$file" -nt /run/sbd.pid ]; then echo sbd-stale; fi
-  grep '^[[:space:]]*SBD_' "$file" || :
-done`;
+export const SBD_SHELL = withValues(readScript('sbd.sh', import.meta.url), { sbd_files: SBD_FILES.join(' ') });
 
 const DEFAULT_TIMEOUT_S = 5;
 const ASSIGNMENT = /^\s*(SBD_\w+)\s*=(.*)$/;

@@ -1,9 +1,13 @@
 /** The commands that show why a Corosync link is down, and their reader. They change nothing. Pure. */
+import { readScript } from '../../../os/read-script.ts';
 import { plainAddress } from '../../conf/address.ts';
 import { textOf, type Answers, type Question } from '../../tool-output/sections.ts';
 import type { ConfiguredAddress, NetworkEvidence, Route, Stack } from '../../health/link-causes/evidence.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll, withValues } from '../../shell-word.ts';
 import { visibleText } from '../../visible-text.ts';
+
+const ROUTES_SCRIPT = readScript('routes.sh', import.meta.url);
+const DUPLICATE_ADDRESSES_SCRIPT = readScript('duplicate-addresses.sh', import.meta.url);
 
 /** A host with many guests can have a very large ruleset. A cut one does not parse, and then proves nothing. */
 const LIMIT = 'head -c 4000000';
@@ -41,36 +45,15 @@ const CONFIGURED = `for file in /etc/network/interfaces /etc/network/interfaces.
   [ ! -f "$file" ] || awk -v file="$file" ${quote(READ_ADDRESSES)} "$file"
 done`;
 
-/** Prints "FILE DEVICE PORT..." for ifupdown, and then "- DEVICE" for each bridge and bond that exists. */
-const STACKS = String.raw`for file in /etc/network/interfaces /etc/network/interfaces.d/*; do
-  [ ! -f "$file" ] || awk -v file="$file" '{ sub(/#.*/, "") } $1 == "iface" { nic = $2 }
-    $1 ~ /^(bridge[-_]ports|(bond[-_])?slaves|vlan[-_]raw[-_]device)$/ { $1 = ""; print file, nic $0 }' "$file"
-done
-for kind in /sys/class/net/*/bridge /sys/class/net/*/bonding; do
-  [ ! -d "$kind" ] || echo "$kind" | cut -d / -f 5 | sed '/^fwbr/d; s/^/- /'
-done`;
+const STACKS = readScript('network-stacks.sh', import.meta.url);
 
 /** `links`: the IP addresses of all nodes on each link. Policy rules may depend on the source, so each lookup names it. */
-const formatRoutes = (
-  links: readonly (readonly string[])[],
-): string => `for link in ${quoteAll(links.map((addresses) => addresses.join(' ')))}; do
-  own=
-  for address in $link; do [ -z "$(ip -o address show to "$address")" ] || own=$address; done
-  for address in $link; do
-    [ "$address" != "$own" ] || continue
-    echo "$address|$(ip -o route get "$address" \${own:+from "$own"} 2>&1)|$(ip -o route get fibmatch "$address" \${own:+from "$own"} 2>/dev/null)"
-  done
-done`;
+const formatRoutes = (links: readonly (readonly string[])[]): string =>
+  `${ROUTES_SCRIPT}\nfor link in ${quoteAll(links.map((addresses) => addresses.join(' ')))}; do print_routes "$link"; done`;
 
 /** arping -D asks who else has an address of this host. */
-const formatDuplicates = (addresses: readonly string[]): string => `for address in ${quoteAll(addresses)}; do
-  line=$(ip -o address show to "$address")
-  case $line in *dadfailed*) echo "$address" ;; *' inet '*)
-    arping -V 2>&1 | grep -q iputils || continue
-    nic=$(echo "$line" | awk '{ print $2; exit }')
-    arping -D -c 1 -w 1 -I "$nic" "$address" | sed -n "s/.*reply from .*\\[\\(.*\\)\\].*/$address \\1/p" & ;;
-  esac
-done; wait`;
+const formatDuplicates = (addresses: readonly string[]): string =>
+  withValues(DUPLICATE_ADDRESSES_SCRIPT, {}, addresses);
 
 export const listNetworkQuestions = (links: readonly (readonly string[])[]): Question[] =>
   Object.entries({

@@ -3,6 +3,7 @@
  * pvesh takes a second, and `pvesr status` locks and may write replication.cfg. Pure.
  */
 import * as z from 'zod/mini';
+import { readScript } from '../../../os/read-script.ts';
 import { isOn } from '../../guests/conf/properties.ts';
 import { readSections } from '../../guests/conf/sections.ts';
 import type { BackupOutcome, FailedReplication } from '../../health/observation/on-demand.ts';
@@ -11,15 +12,7 @@ import type { BackupOutcome, FailedReplication } from '../../health/observation/
  * The index has a line "UPID ENDTIME STATUS" for each ended task (active_workers in PVE/RESTEnvironment.pm). The log of a task lies in the
  * folder that the last digit of its start time names (PVE/UPID.pm). The numbers of all guests come last, after a form feed.
  */
-export const BACKUPS_SCRIPT = `cd "$RINGMASTER_ROOT/var/log/pve/tasks" 2>/dev/null || exit 0
-cat index.1 index 2>/dev/null | grep -aE '^UPID:([^:]*:){4}vzdump:' | tail -n 300 | while read -r upid rest; do
-  printf '%s %s\\n' "$upid" "$rest"
-  start=\${upid%%:vzdump:*}
-  grep -asE '^(INFO: starting new backup job:|INFO: Finished Backup of VM|ERROR: Backup of VM) ' "\${start#"\${start%?}"}/$upid"
-done
-printf '\\f'
-cd "$RINGMASTER_ROOT/etc/pve" && ls nodes/*/qemu-server nodes/*/lxc 2>/dev/null
-exit 0`;
+export const BACKUPS_SCRIPT = readScript('backups.sh', import.meta.url);
 
 export const REPLICATION_SCRIPT = `state=$RINGMASTER_ROOT/var/lib/pve-manager/pve-replication-state.json
 [ -s "$state" ] && [ -s "$RINGMASTER_ROOT/etc/pve/replication.cfg" ] || exit 0

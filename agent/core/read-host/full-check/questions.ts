@@ -2,6 +2,7 @@
  * The questions of a check-up, as POSIX shell for a node with or without our agent. They change nothing on a host without it, and
  * each has a time limit of its own. Pure.
  */
+import { readScript } from '../../../os/read-script.ts';
 import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { SECTION_LAYOUT_SCRIPT } from '../../guests/conf/proxmox-sections.ts';
@@ -10,13 +11,17 @@ import { formatLookups, hangScript } from '../../tool-output/machine-questions.t
 import type { Question, Answers } from '../../tool-output/sections.ts';
 import { forwardingScript } from '../../tool-output/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../tool-output/vm-support.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { defineFunctions, withValues } from '../../shell-word.ts';
 import { listUpgradeWarnings } from '../../conf/upgrade.ts';
 import { PENDING_SHELL } from '../../updates/corosync-builds.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { listNetworkQuestions } from './network-questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
 import type { OnDemandValues } from '../../health/observation/on-demand.ts';
+
+const DISK_TIMES_SCRIPT = readScript('disk-times.sh', import.meta.url);
+const PING_SIZES_SCRIPT = readScript('ping-sizes.sh', import.meta.url);
+const TREE_SCRIPT = readScript('tree.sh', import.meta.url);
 
 interface ListedNode {
   readonly nodeId: number;
@@ -57,12 +62,7 @@ for second in 0 1 2; do
   [ "$second" = 2 ] || sleep 1
 done`;
 
-const DISKS = `for one in ${DATA_FOLDERS} /var/log/ringmaster /var/log; do
-  folder=$RINGMASTER_ROOT$one
-  [ -d "$folder" ] || continue
-  [ -w "$folder" ] && mode=rw || mode=ro
-  echo "$(stat -L -c %d "$folder") $(stat -f -c '%S %b %a %c %d' "$folder") $mode $one"
-done`;
+const DISKS = withValues(readScript('disks.sh', import.meta.url), { data_folders: DATA_FOLDERS });
 
 /** The kernel counts the writes of a disk and their milliseconds (Documentation/admin-guide/iostats.rst). */
 const DISK_COUNTERS = `${DATA_FOLDER}
@@ -71,38 +71,11 @@ device=$(findmnt -n -o SOURCE -T "$data" | tail -n 1 | sed 's/\\[.*//')
 [ ! -b "$device" ] || cat "/sys/class/block/$(basename "$(readlink -f "$device")")/stat"`;
 
 /** Where nothing may be written, a flush of the folder waits for the disk too. A sync(1) without --data would flush all disks. */
-const diskTimes = (mayWrite: boolean): string => `${DATA_FOLDER}
-${mayWrite ? '' : 'sync --help 2>&1 | grep -q -e --data || exit 127'}
-trap '${mayWrite ? 'rm -f "$data/.checkup.$$"' : ':'}' EXIT
-trap 'exit 124' TERM
-for _ in 1 2 3; do
-  begun=$(date +%s%N)
-  ${mayWrite ? 'dd if=/dev/zero of="$data/.checkup.$$" bs=4096 count=1 conv=fsync status=none' : 'sync "$data"'} || exit
-  took=$(( ($(date +%s%N) - begun) / 1000000 ))
-  echo "$took"
-  [ "$took" -ge 500 ] || break
-done`;
+const diskTimes = (mayWrite: boolean): string =>
+  withValues(`${DATA_FOLDER}\n${DISK_TIMES_SCRIPT}`, { may_write: mayWrite ? 'yes' : '' });
 
 /** A router that refuses a packet as too large says so, and the engines then send smaller ones. Only silence does harm. */
-const pinging = (addresses: readonly string[]): string => `command -v ping >/dev/null || exit 127
-try() {
-  ip=$(getent ahosts -- "$1" | awk '{ print $1; exit }')
-  ip=\${ip:-$1}
-  route=$(ip -o route get "$ip") || return
-  card=\${route#* dev }
-  mtu=$(cat "/sys/class/net/\${card%% *}/mtu") || return
-  case $ip in *:*) header=48 ;; *) header=28 ;; esac
-  [ "$mtu" -le 9216 ] || mtu=9216
-  small() { ping -n -c 2 -i 0.2 -W 1 "$ip" >/dev/null; }
-  if ! small; then passes=none
-  elif said=$(ping -n -c 4 -i 0.2 -W 1 -M 'do' -s $((mtu - header)) "$ip" 2>&1); then passes=all
-  elif printf %s "$said" | grep -qiE 'frag needed|too long|too big|usage|invalid'; then passes=none
-  elif small; then passes=small
-  else passes=none; fi
-  echo "$1 $mtu $passes"
-}
-for address in ${quoteAll(addresses)}; do try "$address" 2>/dev/null & done
-wait`;
+const pinging = (addresses: readonly string[]): string => withValues(PING_SIZES_SCRIPT, {}, addresses);
 
 /** Many writers keep requests waiting too, but then the database changes. */
 const TREE_WAITS = `written() { stat -c %y /var/lib/ringmaster/tree/config.db* /var/lib/pve-cluster/config.db* 2>/dev/null; }
@@ -111,29 +84,11 @@ before=$(written)
 exit 0`;
 
 /** The kernel caches files, but passes statfs(2) on to pmxcfs. The parts are separated by form feeds. A line may be indented. */
-// shellcheck allow SC2010: It only counts names that are numbers.
-const treeScript = (
-  hasAgent: boolean,
-): string => `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
-exec 2>/dev/null
-lines() { tr '\\r' '\\n' < "$1" | LC_ALL=C grep -aE "^[^#;a-z]*($2)"; }
-ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
-printf '\\f'; lines storage.cfg '[a-z][a-z0-9-]*[[:space:]]*:|server|portal|monhost|disable'
-printf '\\f'; lines ceph.conf '[[].*][[:space:]]*$|(public|cluster)[[:space:]_-]+network'
-printf '\\f'; lines datacenter.cfg migration
-printf '\\f'; ${hasAgent ? ':' : SECTION_LAYOUT_SCRIPT}
-exit 0`;
+const treeScript = (hasAgent: boolean): string =>
+  defineFunctions({ print_section_layout: hasAgent ? ':' : SECTION_LAYOUT_SCRIPT }) + TREE_SCRIPT;
 
 /** The files that our services on this node read. The passwords in them stay on the node. */
-const FILES = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
-set -- ${CLUSTER_FILES.join(' ')} local/host.fw
-for guest in local/qemu-server/*.conf local/lxc/*.conf; do
-  name=\${guest##*/}
-  set -- "$@" "$guest" "firewall/\${name%.conf}.fw"
-done
-grep -asH '' "$@" | sed -E 's/^([^:]*:[[:space:]]*(cipassword|password|http_proxy)[[:space:]]*:?).*/\\1 hidden/'
-grep -asH '^[[:space:]]*pool:' user.cfg
-exit 0`;
+const FILES = withValues(readScript('cluster-files.sh', import.meta.url), {}, CLUSTER_FILES);
 
 const PAUSES = `cat "$RINGMASTER_ROOT"/var/log/ringmaster/events.jsonl* 2>/dev/null |
   grep -E '(this node|pmxcfs) stalled for|this node stood still for|pmxcfs did nothing for' | tail -n 200`;

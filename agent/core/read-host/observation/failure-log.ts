@@ -1,8 +1,9 @@
 /** Reads from the journal what a resource agent, a fence agent or a systemd unit said when Pacemaker's action on it failed. Pure. */
+import { readScript } from '../../../os/read-script.ts';
 import type { AgentLine, FailureLog } from '../../health/observation/pacemaker-facts.ts';
 import { withoutSecrets } from '../../tool-output/secrets.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
-import { quote } from '../../shell-word.ts';
+import { defineFunctions, withValues } from '../../shell-word.ts';
 import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
 import { NO_FILE } from '../../tool-output/sections.ts';
 import { visibleText } from '../../visible-text.ts';
@@ -27,16 +28,15 @@ END { if (said != "") print "unit", id, said }`;
  * A line that may have a secret stays on the host. journald often cannot tell the unit of ocf_log, whose logger has already exited, so
  * the errors of all daemons are read too. A fencing is retried every second, so it gets its own share of the lines.
  */
-export const FAILURE_LOG_SHELL = String.raw`{ [ -d /run/systemd/system ] && pidof pacemakerd; } >/dev/null || exit ${NO_FILE}
-monitor=$({ ${CRM_MON}; } 2>/dev/null)
-case $monitor in *'<failure '* | *' status="failed"'*) ;; *) exit 0 ;; esac
-journal() { timeout -k 1 2 journalctl -q -b -o short-unix "$@" 2>/dev/null | grep -aviE '${SECRET_LINES}'; }
-journal -n 5000 _SYSTEMD_UNIT=pacemaker.service + SYSLOG_FACILITY=3 PRIORITY=3 | grep -aE ${quote(`${OF_ACTIONS}|${OF_FENCER}`)} |
-  tac | awk '/fenced\[/ ? ++fencer <= 60 : ++others <= 200' | tac | cut -c 1-400
-printf '%s\n' "$monitor" | awk ${quote(FAILED_UNITS)} | while read -r id unit; do
-  journal -n 60 --unit="$unit" | awk -v id="$id" ${quote(LAST_WORDS)} | cut -c 1-400
-done
-exit 0`;
+export const FAILURE_LOG_SHELL =
+  defineFunctions({ print_status: CRM_MON }) +
+  withValues(readScript('failure-log.sh', import.meta.url), {
+    no_file: NO_FILE,
+    secret_lines: SECRET_LINES,
+    failure_lines: `${OF_ACTIONS}|${OF_FENCER}`,
+    failed_units: FAILED_UNITS,
+    last_words: LAST_WORDS,
+  });
 
 const LINE = /^(?:unit (\S+) )?(\d+)\.\d+ \S+ (\S+?)\[\d+\]: +(.*\S)/gm;
 const IS_FINE = /^(?:\d+ \()?(?:ok|promoted|master|cancelled)\b/i;

@@ -2,10 +2,11 @@
  * Tests whether a node can log in to the fence devices. Pacemaker monitors a device from one node only, and that node cannot fence
  * itself. The test is the monitor action of the device, so it switches nothing. Pure.
  */
+import { readScript } from '../../../os/read-script.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import type { FenceLogins } from '../../health/observation/pacemaker-facts.ts';
 import { withId } from '../../health/pacemaker/lookup.ts';
-import { quote } from '../../shell-word.ts';
+import { withValues } from '../../shell-word.ts';
 
 export const FENCE_LOGINS = 'fence-logins';
 
@@ -48,25 +49,10 @@ export function isFenceTestDue(observation: Observation, hasNewConfiguration: bo
   return ageMs >= (results.includes('late') || results.includes('unused') ? REPEAT_LATE_MS : REPEAT_MS);
 }
 
+const FENCE_LOGINS_SCRIPT = readScript('fence-logins.sh', import.meta.url);
+
 /** A failure counts only after a second attempt, and only while the fencer of this node knows the device. */
-export const fenceLoginsShell = (devices: readonly string[]): string => `PATH=$PATH:/usr/sbin
-is_known() { timeout -k 1 4 stonith_admin --list-registered | tr -d ' ' | grep -qxF "$1"; }
-log_in() { is_known "$1" && timeout -k 1 15 stonith_admin --query "$1" --timeout 20; }
-test_device() {
-  log_in "$1"
-  code=$?
-  case $code in 0 | 124 | 137) ;; *) sleep 2; log_in "$1"; code=$? ;; esac
-  case $code in
-    0) state=works ;;
-    124 | 137) state=late ;;
-    *) if is_known "$1"; then state=fails; else state=unused; fi ;;
-  esac
-}
-echo "node $(timeout -k 1 4 crm_node --name)"
-for device in ${devices.map(quote).join(' ')}; do
-  { test_device "$device" >/dev/null 2>&1; echo "$state $device"; } &
-done
-wait`;
+export const fenceLoginsShell = (devices: readonly string[]): string => withValues(FENCE_LOGINS_SCRIPT, {}, devices);
 
 export function readFenceLogins(text: string): FenceLogins {
   const node = /^node (\S+)$/m.exec(text)?.[1];

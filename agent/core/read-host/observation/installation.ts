@@ -1,15 +1,11 @@
 /** Finds our agent on a host, and corrects the facts that have another meaning there. Pure. */
+import { readScript } from '../../../os/read-script.ts';
 import { BUNDLED } from '../../conf/engines.ts';
 import { absent, known, unreadable, valueOf } from '../../health/observation/observation.ts';
 import type { Installation, Observation, PacemakerStatus } from '../../health/observation/observation.ts';
 
 /** The mount and the unit remain when somebody deletes the agent's directory. Proxmox VE mounts /dev/fuse instead. */
-export const AGENT_TRACES = `home=$RINGMASTER_ROOT/var/lib/ringmaster
-[ ! -x "$home/current/ringmaster-agent" ] || echo program
-! grep -q '^ringmaster /etc/pve fuse' /proc/mounts || echo mount
-[ ! -e /etc/systemd/system/ringmaster-pmxcfs.service ] || [ -e /usr/bin/pmxcfs ] || echo unit
-if [ -d "$home/current/." ]; then ! grep -qsx corosync "$home/engine" || echo corosync
-elif [ -e /etc/systemd/system/corosync.service.d/ringmaster.conf ]; then echo corosync; fi`;
+export const AGENT_TRACES = readScript('agent-traces.sh', import.meta.url);
 
 /** Null on a host that has no trace of the agent. */
 export function readInstallation(text: string): Installation | null {

@@ -1,4 +1,6 @@
 /** Reads what the HA guests of Proxmox VE need on a node, and which of their files and mapped devices this node has. Pure. */
+import { readScript } from '../../../os/read-script.ts';
+import { withValues } from '../../shell-word.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { readProperties } from '../../guests/conf/properties.ts';
 import { atNextStart, judgeLines, needsOf } from '../../guests/conf/proxmox-lines.ts';
@@ -48,51 +50,17 @@ END {
 }`;
 
 /** A replica on ZFS is a dataset, which exists only after the first run of its job. */
-const TEST_PATHS = String.raw`tab=$(printf "\t") datasets=
-while IFS=$tab read -r name path; do
-  word=missing
-  case $path in
-    zfs:*)
-      [ -n "$datasets" ] || datasets=$(zfs list -H -o name -t filesystem,volume 2>/dev/null | tr "\n" "\t" | grep .) || continue
-      case $tab$datasets in *"$tab${'$'}{path#zfs:}$tab"*) word=found ;; esac ;;
-    *) [ ! -e "$path" ] || word=found ;;
-  esac
-  case $word$name in found*:snippets/*) [ -x "$path" ] || echo "plain $name" ;; esac
-  echo "$word $name"
-done`;
+const TEST_PATHS = readScript('test-paths.sh', import.meta.url);
 
 /** Prints only the lines about disks, devices and sizes, so no password or note leaves the node. */
-export const HA_TIES_SHELL = String.raw`cd /etc/pve || exit 1
-ids=$(sed -nE 's/^(vm|ct):[[:space:]]*([0-9]+).*/\2/p' ha/resources.cfg 2>/dev/null | tr '\n' ' ')
-[ -n "$ids" ] || exit 0
-node=$(readlink local) || exit 1
-node=${'$'}{node##*/}
-set --
-for file in nodes/*/qemu-server/*.conf nodes/*/lxc/*.conf; do
-  id=${'$'}{file##*/}
-  case " $ids" in *" ${'$'}{id%.conf} "*) set -- "$@" "$file" ;; esac
-done
-lines=$(
-  [ $# = 0 ] || printf '%s:\n' "$@"
-  grep -sHE '^(\[|(${DRIVES}|${DEVICES}|${SIZES}|${PRIVATE})[:= ])' /dev/null "$@" |
-    sed -E -e 's/^([^:]*:net[0-9]+:).*(bridge=[^,]*).*/\1 \2/' -e t -e 's/^([^:]*:(${PRIVATE}))[:= ].*/\1: -/'
-  grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content|content-dirs|pool|target|remove_job)([[:space:]]|$)' storage.cfg replication.cfg
-  grep -sHE "^[^[:space:]#]|^[[:space:]]+(mdev|map[[:space:]](.*,)?node=$node(,|$))" mapping/pci.cfg mapping/usb.cfg mapping/directory.cfg |
-    sed 's/description=[^,]*//'
-)
-printf 'node %s\n%s\n' "$node" "$lines"
-case $lines in *lxc/*)
-  awk -F '[/:]' -v ids=" $ids" '$1 ~ /^pve.*vm/ && index(ids, " " $2 " ") && $11 ~ /^[0-9]+$/ { print "uses", $2, int($11 / 2 ^ 26 + 1) * 64 }' .rrd 2>/dev/null ;;
-esac
-[ ! -s mapping/usb.cfg ] || grep -sH '^PRODUCT=' /sys/bus/usb/devices/*/uevent
-if [ -s mapping/pci.cfg ]; then
-  grep -sH '^PCI_ID=' /sys/bus/pci/devices/*/uevent
-  printf '%s\n' /sys/kernel/iommu_groups/*/devices/*
-  sed 's/^/reserved /' /run/qemu-server/pci-id-reservations 2>/dev/null
-fi
-{ date '+now %s'; grep -as "^pve[^/]*storage[^/]*/$node/" .rrd; printf '%s\n' "$lines"; } |
-  awk -v node="$node" '${LIST_PATHS}' | timeout -k 1 4 sh -c '${TEST_PATHS}'
-exit 0`;
+export const HA_TIES_SHELL = withValues(readScript('ha-ties.sh', import.meta.url), {
+  drive_keys: DRIVES,
+  device_keys: DEVICES,
+  size_keys: SIZES,
+  private_keys: PRIVATE,
+  list_paths: LIST_PATHS,
+  test_paths: TEST_PATHS,
+});
 
 /** The answer of an older release lacks this line, and has only the disks and devices. */
 const hasAllNeeds = (text: string): boolean => /^node \S+$/m.test(text);

@@ -1,4 +1,5 @@
 /** Reads the storages, bridges and memory of a Proxmox VE node, without touching a storage. Pure. */
+import { readScript } from '../../../os/read-script.ts';
 import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
 import { STATUS_SILENT_S, type NodeStatus, type StorageStatus } from '../../health/observation/proxmox-status.ts';
 
@@ -9,31 +10,7 @@ const MISSED_S = 15;
  * pvestatd reports its node and then each active storage, with the time (update_status in PVE/Service/pvestatd.pm). pmxcfs keeps a
  * report for five minutes, and /cluster/resources ignores its time.
  */
-export const NODE_STATUS_SHELL = String.raw`cd /etc/pve && node=$(readlink local) || exit 1
-node=${'$'}{node##*/}
-echo "node $node"
-date '+now %s'
-stat -c 'changed %Y %n' .rrd storage.cfg /run/systemd/units/invocation:pve-cluster.service /run/systemd/units/invocation:pvestatd.service 2>/dev/null
-grep -asE "^pve[^/]*(node|storage)[^/]*/$node(:|/)" .rrd
-grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|path|content|vgname)([[:space:]]|$)' storage.cfg
-grep -sH '^vg:' /run/lvm/pvs_online/*
-for path in /sys/class/net/*; do
-  case ${'$'}{path##*/} in tap[0-9]*i* | veth[0-9]*i* | fwbr[0-9]* | fwpr[0-9]* | fwln[0-9]*) ;; *) echo "interface ${'$'}{path##*/}" ;; esac
-done
-[ ! -c /dev/kvm ] || echo kvm
-set -- /proc/meminfo /proc/cpuinfo /proc/mounts
-for file in /etc/fstab /proc/spl/kstat/zfs/arcstats; do [ ! -e $file ] || set -- "$@" $file; done
-awk 'FILENAME ~ /mounts/ { mounted[$2] = $4 ~ /^ro(,|$)/ ? "ro" : "rw"; next }
-FILENAME ~ /fstab/ { sub("/+$", "", $2); if ($1 !~ /^#/ && $2 ~ "^/." && $4 !~ /noauto/ && !($2 in mounted)) print "unmounted", $2; next }
-/^(MemTotal|MemAvailable|SwapTotal):/ { print $1, $2 }
-/^(size|c_min) / { print "arc_" $1 ":", $3 }
-/^processor/ { count++ }
-/^flags/ && count == 1
-END {
-  print "processors:", count
-  for (point in mounted) if (mounted[point] == "ro" && point !~ "^/(dev|proc|run|sys)?(/|$)")
-    for (inner in mounted) if (index(inner "/", point "/") == 1) print "mount", mounted[inner], inner
-}' "$@"`;
+export const NODE_STATUS_SHELL = readScript('proxmox-status.sh', import.meta.url);
 
 /** pvestatd cannot tell an empty mount point from a storage, unless it has the option is_mountpoint. */
 const findUnmounted = ({ abilities, isShared, path }: Storage, unmounted: readonly string[]): string | undefined =>

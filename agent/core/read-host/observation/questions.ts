@@ -1,4 +1,6 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import { readScript } from '../../../os/read-script.ts';
+import { defineFunctions, withValues } from '../../shell-word.ts';
 import { BUILDS_SHELL } from '../../updates/corosync-builds.ts';
 import { GUEST_SUPPORT_SHELL } from '../../guests/reports/guest-support.ts';
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
@@ -49,43 +51,19 @@ export const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_contr
 export const LOCAL_PMXCFS = 'pmxcfs-local';
 
 /** A plan may be running `corosync -t` at the same moment. One pidof finds all daemons, because each call reads all of /proc. */
-const PROCESSES = `for pid in $(pidof corosync ${DAEMONS}); do
-  read -r name 2>/dev/null < "/proc/$pid/comm" || continue
-  [ "$name" != corosync ] || tr '\\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' || continue
-  [ "$name" != pmxcfs ] || ! grep -qszxE -e '-[df]*l[df]*|--local' "/proc/$pid/cmdline" || echo ${LOCAL_PMXCFS}
-  # The kernel keeps 15 characters of a name.
-  case $name in corosync-qdevic) echo corosync-qdevice ;; *) echo "$name" ;; esac
-done
-exit 0`;
+const PROCESSES = withValues(readScript('processes.sh', import.meta.url), {
+  daemons: DAEMONS,
+  local_pmxcfs: LOCAL_PMXCFS,
+});
 
-const UNIT_STATES = `if [ -d /run/systemd/system ]; then
-  systemctl show -p Id,LoadState,ActiveState,UnitFileState ${UNITS.map((unit) => `${unit}.service`).join(' ')}
-  exit
-fi
-for unit in ${UNITS.join(' ')}; do
-  [ -e "/etc/init.d/$unit" ] || continue
-  boot=disabled
-  for link in /etc/rc2.d/S??"$unit"; do [ ! -e "$link" ] || boot=enabled; done
-  printf 'Id=%s.service\\nLoadState=loaded\\nUnitFileState=%s\\n\\n' "$unit" "$boot"
-done`;
+const UNIT_STATES = withValues(readScript('unit-states.sh', import.meta.url), {}, UNITS);
 
 /** pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". The setup of a QDevice leaves certificates. */
-export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null || echo $tool; done
-! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
-! grep -qs '^[[:space:]]*cluster_uuid:' ${LOCAL_CONF} || echo pcs-uuid
-[ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
-! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts
-! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
-! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu
-[ ! -e /etc/corosync/qdevice/net/nssdb/cert9.db ] || echo qdevice-certificates`;
+export const TOOL_SIGNS = readScript('tool-signs.sh', import.meta.url);
 
-const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null || exit ${NO_FILE}
-${ADDRESS_CHANGE_SHELL}
-[ -e meta.json ] || exit ${NO_FILE}
-cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } || exit 0
-for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"; done
-[ ! -e outcome ] || cat outcome
-exit 0`;
+const TRIAL =
+  defineFunctions({ print_address_change: ADDRESS_CHANGE_SHELL }) +
+  withValues(readScript('trial.sh', import.meta.url), { trial_directory: TRIAL_DIRECTORY, no_file: NO_FILE });
 
 /** The pid file has the word "starting" until the timer runs. The timer deletes its directory before that file. */
 const TRIAL_TIMER = `timer_state=Z
@@ -95,13 +73,9 @@ fi 2>/dev/null
 case $timer_state in [TtZ]) [ ! -e ${TRIAL_DIRECTORY}/deadline ] || echo down ;; esac`;
 
 /** Does not use /etc/pve. The line of a running task has only two fields (write_active_workers in pve-common). */
-const GUESTS = `${VM_PROCESSES_SHELL}
-for file in ${formatContainerEvents('*')}; do
-  read -r _ populated 2>/dev/null < "$file" || continue
-  id=\${file%/*}
-  [ "$populated" != 1 ] || echo "ct:\${id##*/}"
-done
-[ ! -e /var/log/pve/tasks/active ] || sed -n 's/^[^ ]*:qmigrate:\\([0-9]*\\):[^ ]* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
+const GUESTS = withValues(`${VM_PROCESSES_SHELL}\n${readScript('guests.sh', import.meta.url)}`, {
+  event_files: formatContainerEvents('*'),
+});
 
 /** These cost no process, and are asked at every contact. */
 export const CLOCK_QUESTIONS: readonly Question[] = [

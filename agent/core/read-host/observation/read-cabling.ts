@@ -1,5 +1,7 @@
 /** Reads the network devices of a host from ip(8), sysfs and a running lldpd. Pure. */
 import * as z from 'zod';
+import { readScript } from '../../../os/read-script.ts';
+import { withValues } from '../../shell-word.ts';
 import { plainAddress } from '../../conf/address.ts';
 import type { Cabling, Device, Neighbor } from '../../health/topology/cabling.ts';
 
@@ -7,16 +9,7 @@ import type { Cabling, Device, Neighbor } from '../../health/topology/cabling.ts
 const CLOUD_SIGNS = 'Amazon EC2|Google|7783-7084-3265-9085-8269-3286-77';
 
 /** Changes nothing, and starts no daemon. `host` is a key of the QDevice only (corosync-qdevice(8)). */
-export const CABLING_SHELL = `ip -d -j address show || exit
-echo '#speed'
-grep -sH . /sys/class/net/*/speed 2>/dev/null
-! grep -qsxE '${CLOUD_SIGNS}' /sys/class/dmi/id/sys_vendor /sys/class/dmi/id/chassis_asset_tag || echo 'in a cloud'
-echo '#lldp'
-! command -v lldpcli >/dev/null || timeout 2 lldpcli -f json0 show neighbors 2>/dev/null
-echo '#route'
-host=$(sed -n 's/^[[:space:]]*host[[:space:]]*:[[:space:]]*//p' "$RINGMASTER_ROOT/etc/corosync/corosync.conf" 2>/dev/null)
-[ -z "$host" ] || timeout 2 getent ahosts "$host" | { read -r address _ && ip -j route get "$address"; } 2>/dev/null
-exit 0`;
+export const CABLING_SHELL = withValues(readScript('cabling.sh', import.meta.url), { cloud_signs: CLOUD_SIGNS });
 
 const interfaces = z.array(
   z.looseObject({

@@ -1,9 +1,10 @@
 /** Reads whether a node has the units, the agents, the devices and the networks of Pacemaker's resources. It changes nothing. Pure. */
+import { readScript } from '../../../os/read-script.ts';
 import type { ConnectedSubnet } from '../../conf/floating-address.ts';
 import type { InstalledAgent, NamedNeed, ResourceSupport } from '../../health/observation/node-needs.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
-import { quote } from '../../shell-word.ts';
+import { quote, withValues } from '../../shell-word.ts';
 import { ifExists } from '../../tool-output/sections.ts';
 
 /** Pacemaker writes one element on each line. */
@@ -51,26 +52,7 @@ const LIST_SOURCES = String.raw`BEGIN { RS = "<" }
 /-->/ { isComment = 0 }`;
 
 /** The lists of images are read as files, because the programs are slow, and a call of docker starts its daemon. */
-const TEST_NAMED = String.raw`while read -r id kind name; do
-  state=missing
-  case $kind in
-    docker | podman)
-      case ${'$'}{name##*/} in *[:@]*) ;; *) name=$name:latest ;; esac
-      [ "$kind" = docker ] && list=/var/lib/docker/image/overlay2/repositories.json || list=/var/lib/containers/storage/overlay-images/images.json
-      kind=image
-      grep -qsF -e "\"$name\"" -e "/$name\"" "$list" && state=present || [ -s "$list" ] || state=unread ;;
-    mount) printf "mount %s\n" "$name"; continue ;;
-    definition)
-      [ ! -e "$name" ] || state=present
-      awk ${quote(LIST_SOURCES)} "$name" 2>/dev/null | while read -r part source; do
-        [ "$part" = file ] && path=$source || path=/sys/class/net/$source
-        [ -e "$path" ] && found=present || found=missing
-        printf "source %s %s %s %s\n" "$id" "$part" "$found" "$source"
-      done ;;
-    *) [ ! -e "$name" ] || state=present ;;
-  esac
-  printf "named %s %s %s %s\n" "$id" "$kind" "$state" "$name"
-done`;
+const TEST_NAMED = withValues(readScript('test-named.sh', import.meta.url), { list_sources: LIST_SOURCES });
 
 /** Passes the output of "systemctl show" on, and adds the mandatory files that are missing. */
 // shellcheck skip: This is a sed program.
@@ -83,67 +65,19 @@ const UNIT_PROPERTIES =
   'LoadState,ActiveState,UnitFileState,EnvironmentFiles,ExecStart,ExecStartPre,RootDirectory,RootImage,WorkingDirectory,StateDirectory,User,DynamicUser';
 
 /** Its arguments are the units. The services that one requires get the same tests, but their own requirements do not. */
-const TEST_UNITS = String.raw`test_units() {
-  more=$1
-  shift
-  systemctl show -p "${UNIT_PROPERTIES}$more" -- "$@" 2>/dev/null | sed -n ${quote(UNIT_FILES)} | while IFS= read -r line; do
-    value=${'$'}{line#*[= ]}
-    case $line in
-      "file "*) [ -e "$value" ] || printf "Missing=%s\n" "$value" ;;
-      User=root | User=[0-9]* | User=) ;;
-      User=*) getent passwd "$value" >/dev/null || [ $? != 2 ] || printf "MissingUser=%s\n" "$value" ;;
-      Requires=* | BindsTo=*)
-        for unit in $value; do
-          case $unit in *.service) test_units '' "$unit" | while IFS= read -r own; do printf "requires %s %s\n" "$unit" "$own"; done ;; esac
-        done ;;
-      *) printf "%s\n" "$line" ;;
-    esac
-  done
-}
-test_units ,Requires,BindsTo "$@"`;
+const TEST_UNITS = withValues(readScript('test-units.sh', import.meta.url), {
+  unit_properties: UNIT_PROPERTIES,
+  unit_files: UNIT_FILES,
+});
 
 /**
  * It reads the CIB on the disk, which costs Pacemaker nothing. The names of the units follow systemd_service_name in Pacemaker.
  * A fabric fence agent declares fabric_fencing to the library of fence-agents, or asks for unfencing in its metadata.
  */
-export const RESOURCE_SUPPORT_SHELL = `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}
-script() {
-  state=missing
-  [ ! -f "$1" ] || [ ! -x "$1" ] || state=installed
-  echo "script $agent $1 $state $2"
-}
-needs_network=
-for agent in $agents; do
-  type=\${agent##*:}
-  case $agent in
-    *:IPaddr | *:IPaddr2 | *:VirtualDomain) needs_network=yes ;;
-  esac
-  case $agent in
-    stonith:*) ! grep -qs -e fabric_fencing -e 'automatic=.1' "/usr/sbin/$type" || echo "fabric $type"; continue ;;
-    ocf:*) provider=\${agent#ocf:}; script "/usr/lib/ocf/resource.d/\${provider%%:*}/$type" ''; continue ;;
-    lsb:/*) script "$type" ''; continue ;;
-    lsb:* | service:*)
-      boot=
-      for link in /etc/rc[235].d/S??"$type"; do [ ! -L "$link" ] || boot=enabled; done
-      script "/etc/init.d/$type" "$boot" ;;
-  esac
-  case $agent in systemd:* | service:*) ;; *) continue ;; esac
-  case $type in *@ | *@.service) continue ;; *.service | *.socket | *.mount | *.timer | *.path) ;; *) type=$type.service ;; esac
-  link=
-  [ ! -L "/etc/systemd/system/$type" ] || link=$(readlink -f "/etc/systemd/system/$type")
-  printf '%s\\n' "unit $agent $type $link"
-  set -- "$@" "$type"
-done
-if [ -n "$needs_network" ] && links=$(ip -o link) && routes=$(ip -o -4 route list scope link); then
-  printf '%s\\n' "$links" | sed -n 's/^[0-9]*: \\([^:@]*\\).*/interface \\1/p' | grep -vE '^interface (veth|tap|vnet)[0-9]'
-  { printf '%s\\n' "$routes"; ip -o -6 route list proto kernel 2>/dev/null; } | sed 's/^/route /'
-fi
-case $agents in *:Filesystem* | *:VirtualDomain* | *:docker* | *:podman*)
-  awk ${quote(LIST_NAMED)} "$file" | timeout -k 1 4 sh -c ${quote(TEST_NAMED)} ;;
-esac
-echo units
-[ $# = 0 ] || timeout -k 1 8 sh -c ${quote(TEST_UNITS)} sh "$@"
-exit 0`;
+export const RESOURCE_SUPPORT_SHELL = withValues(
+  `${ifExists(CONFIGURATION_FILE, `agents=$(awk ${quote(LIST_AGENTS)} "$file") || exit`)}\n${readScript('resource-support.sh', import.meta.url)}`,
+  { list_named: LIST_NAMED, test_named: TEST_NAMED, test_units: TEST_UNITS },
+);
 
 /** systemd loads each unit for the answer, so the interval in seconds grows with their number. */
 export const resourceSupportInterval = ({ resourceSupport }: Observation): number =>

@@ -1,4 +1,6 @@
 /** Asks a host for the settings that rarely change, and that only the health check and the fencing timers need. Pure. */
+import { readScript } from '../../../os/read-script.ts';
+import { defineFunctions, withValues } from '../../shell-word.ts';
 import type { HostSettings, SbdDetails } from '../../health/observation/settings.ts';
 import { NO_FILE } from '../../tool-output/sections.ts';
 import { secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
@@ -8,17 +10,9 @@ import { SBD_FILES, settingsIn } from '../../pacemaker/fencing/sbd.ts';
 const TIME_SERVICES = 'chrony chronyd ntpsec ntp ntpd openntpd systemd-timesyncd';
 
 /** systemd keeps the link while a unit is active. */
-export const HOST_SETTINGS = `echo "architecture $(uname -m)"
-echo "utc-offset $(date +%z)"
-readlink /etc/localtime | sed -n 's|.*/zoneinfo/|time-zone |p'
-if [ -d /run/systemd/system ]; then
-  if systemd-detect-virt --quiet --container; then echo 'platform container'
-  elif systemd-detect-virt --quiet --vm; then echo 'platform vm'
-  else echo 'platform metal'; fi
-  for unit in ${TIME_SERVICES}; do [ ! -L "/run/systemd/units/invocation:$unit.service" ] || echo "time-service $unit"; done
-fi
-sed -n "s|^[[:space:]]*exec_[^:]*:[[:space:]]*[\\"']*\\(/[^\\"' ]*\\).*|\\1|p" /etc/corosync/corosync.conf 2>/dev/null |
-  while read -r program; do [ -x "$program" ] || echo "missing-heuristic $program"; done`;
+export const HOST_SETTINGS = withValues(readScript('host-settings.sh', import.meta.url), {
+  time_services: TIME_SERVICES,
+});
 
 const valuesOf = (text: string, name: string): string[] =>
   text.split('\n').flatMap((line) => (line.startsWith(`${name} `) ? line.slice(name.length + 1).trim() : []));
@@ -36,24 +30,9 @@ export function readHostSettings(text: string): HostSettings {
 }
 
 /** "sbd dump" and "sbd list" only read a disk. The watchdog is never opened, because opening arms it. */
-export const SBD_DETAILS = `settings=$(grep -hs '^[[:space:]]*SBD_' ${SBD_FILES.join(' ')})
-[ -n "$settings" ] || exit ${NO_FILE}
-setting() { printf '%s\\n' "$settings" | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\\"'\\r"; }
-printf '%s\\n' "$settings"
-grep -ls '^[[:space:]]*SBD_' ${SBD_FILES.join(' ')} | sed 's/^/file /'
-[ ! -d /run/systemd/system ] || echo "start-timeout $(systemctl show --value -p TimeoutStartUSec sbd)"
-watchdog=$(setting SBD_WATCHDOG_DEV)
-[ -c "\${watchdog:-/dev/watchdog}" ] || echo "watchdog missing"
-if [ -e /sys/module/softdog/initstate ] && [ ! -e /sys/class/watchdog/watchdog1 ]; then
-  if ${LOADS_SOFTDOG}
-  then echo 'watchdog softdog'; else echo 'watchdog softdog-until-reboot'; fi
-fi
-for device in $(setting SBD_DEVICE | tr ';' ' '); do
-  echo "disk $device"
-  timeout -k 1 3 sbd -d "$device" dump 2>/dev/null || continue
-  [ "$(setting SBD_STARTMODE)" != clean ] || timeout -k 1 3 sbd -d "$device" list 2>/dev/null
-done
-exit 0`;
+export const SBD_DETAILS =
+  defineFunctions({ loads_softdog: LOADS_SOFTDOG }) +
+  withValues(readScript('sbd-details.sh', import.meta.url), { sbd_files: SBD_FILES.join(' '), no_file: NO_FILE });
 
 function readDisk(text: string): SbdDetails['disks'][number] {
   const field = (name: string): string | undefined => new RegExp(`^${name} *: *(\\S+)`, 'm').exec(text)?.[1];

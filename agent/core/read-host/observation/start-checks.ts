@@ -5,9 +5,10 @@
  * OCF wants validate-all to change nothing, but the real agents do: pgsql appends to postgresql.conf, slapd changes the owner of a
  * directory, and "nginx -t" creates its logs. So everything runs in a sandbox, in which no file system of the node is writable.
  */
+import { readScript } from '../../../os/read-script.ts';
 import type { StartCheck, StartChecks } from '../../health/observation/node-needs.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
-import { quote } from '../../shell-word.ts';
+import { quote, withValues } from '../../shell-word.ts';
 import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
 import { withoutSecrets } from '../../tool-output/secrets.ts';
 import { ifExists } from '../../tool-output/sections.ts';
@@ -57,26 +58,7 @@ END {
   }
 }`;
 
-/**
- * Runs in new mount, PID and IPC namespaces. A copy of a mount would keep Pacemaker from releasing its device, so the file systems that
- * it moves are detached first. The directories that a test writes to are replaced by copies with empty files and dead sockets.
- */
-const ENTER_SANDBOX = String.raw`plan=$(cat)
-printf '%s\n' "$plan" | sed -n 's/^mount [^ ]* //p' | while read -r target; do umount -cnl "$target" 2>/dev/null; done
-mounts=$(findmnt -ln -t noautofs -o TARGET) || exit
-printf '%s\n' "$mounts" | while read -r target; do
-  case $target in /run | /run/* | /dev | /dev/*) continue ;; esac
-  mount -cn -o remount,bind,ro "$target" 2>/dev/null || [ ! -w "$target" ] || exit
-done || exit
-mount -n -t tmpfs -o size=32m,mode=755 sandbox /dev/shm && cd /dev/shm && mkdir dev && mkdir -m 1777 dev/shm || exit
-cp -a /dev/null /dev/zero /dev/random /dev/urandom /dev/fd /dev/stdin /dev/stdout /dev/stderr dev || exit
-for folder in /var/log /var/lib/nginx /var/cache/nginx /run; do
-  [ -d "$folder" ] || continue
-  cp -ax --attributes-only --parents "$folder" . 2>/dev/null
-  [ "$folder" != /run ] || cp --parents "$(readlink -f /etc/resolv.conf)" . 2>/dev/null
-  mount -n --bind ".$folder" "$folder" || exit
-done
-mount -n --bind dev /dev && cd / || exit`;
+const ENTER_SANDBOX = readScript('enter-sandbox.sh', import.meta.url);
 
 /** su and the configuration tests need these capabilities. Without the others, nothing can mount, load a module or change the network. */
 const CAPABILITIES =
@@ -92,32 +74,12 @@ export const START_CHECKS_S = BUDGET_S + TEST_S + 6;
  * Without a status URL, the agent of nginx rejects its own default before it tests anything. That of apache does not test the files.
  * A test of a service reads its default configuration, so it is skipped for a unit that the administrator has changed.
  */
-const RUN_CHECKS = String.raw`export TMPDIR=/dev/shm OCF_CHECK_LEVEL=10
-run() {
-  timeout -k 1 ${TEST_S} unshare ${'$'}{network:+"$network"} setpriv --inh-caps=-all --bounding-set=${CAPABILITIES} "$@" </dev/null >/dev/shm/said 2>&1
-  code=$?
-  printf '%s\n' "result $id $kind $code $*"
-  [ "$code" = 0 ] || grep -aviE '${SECRET_LINES}' /dev/shm/said | head -n 20 | cut -c 1-400 | sed 's/^/> /'
-}
-is_changed() {
-  grep -qsE '^(ExecStart|Environment|Root|Bind)' "/etc/systemd/system/$name.service" "/etc/systemd/system/$name.service.d"/*.conf ||
-    grep -qsE '^[^#]*(CONF[A-Z]*=|[ "]-[cft] )' "/etc/default/$name" "/etc/sysconfig/$name"
-}
-end=$(($(date +%s) + ${BUDGET_S}))
-printf '%s\n' "$plan" | while read -r kind id name && [ "$(date +%s)" -le "$end" ]; do
-  network=
-  [ "$kind" != unit ] || ! is_changed || continue
-  case $kind:$name in
-    agent:nginx) run crm_resource --validate --resource "$id" status10url=http://localhost/ ;;
-    agent:*) run crm_resource --validate --resource "$id" ;;
-    custom:) network=--net; run crm_resource --validate --resource "$id" ;;
-    apache:*) command -v apache2ctl >/dev/null && program=apache2ctl || program=httpd; run "$program" -t ${'$'}{name:+-f "$name"} ;;
-    unit:apache2) run apache2ctl -t ;;
-    unit:httpd | unit:nginx) run "$name" -t ;;
-    unit:haproxy) [ -d /etc/haproxy/conf.d ] || run haproxy -c -f /etc/haproxy/haproxy.cfg ;;
-    unit:named) run named-checkconf ;;
-  esac
-done`;
+const RUN_CHECKS = withValues(readScript('run-checks.sh', import.meta.url), {
+  test_s: TEST_S,
+  capabilities: CAPABILITIES,
+  secret_lines: SECRET_LINES,
+  budget_s: BUDGET_S,
+});
 
 /** It reads the CIB on the disk, so neither it nor an agent talks to Pacemaker. */
 export const START_CHECKS_SHELL = `${ifExists(CONFIGURATION_FILE, `plan=$(awk ${quote(LIST_CHECKS)} "$file") || exit`)}

@@ -1,10 +1,11 @@
 /** The shell that holds a node out of its cluster, and that lets it rejoin. health/observation/hold.ts describes the hold. */
+import { readScript } from '../../../os/read-script.ts';
 import { familyOf, plainAddress } from '../../conf/address.ts';
 import { parse } from '../../conf/index.ts';
 import { linksIn } from '../../conf/machines/ports.ts';
 import { HOLD_FILE } from '../../health/observation/hold.ts';
 import { hasSystemd } from '../../health/observation/host-state.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { defineFunctions, quote, quoteAll, withValues } from '../../shell-word.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { RepairHost } from '../evidence.ts';
 import type { ListedNode } from '../roster.ts';
@@ -32,12 +33,7 @@ export function formatHold(node: RepairHost, kept: readonly ListedNode[], contex
  * Makes the fence agents of this node fail. Pacemaker retries a fence action that has begun, even when fencing is turned off, and would
  * reset a kept node as soon as the fence device works again. fence_watchdog resets no other node.
  */
-export const BLOCK_FENCING = String.raw`for name in fence_legacy $(sed -n 's/.* type="\(fence_[A-Za-z0-9_-]*\)".*/\1/p' /var/lib/pacemaker/cib/cib.xml); do
-  agent=/usr/sbin/$name
-  [ "$name" = fence_watchdog ] || [ ! -e "$agent" ] || [ "$agent" -ef /bin/false ] || mount --bind /bin/false "$agent" ||
-    echo "Could not block $name."
-done
-for fencer in $(pidof pacemaker-fenced); do pkill -KILL -P "$fencer"; done`;
+export const BLOCK_FENCING = readScript('block-fencing.sh', import.meta.url);
 
 /** Undoes BLOCK_FENCING and formatBlock(). A reboot does that too. */
 export const UNBLOCK = `for family in -4 -6; do while ip "$family" rule del priority 1 blackhole 2>/dev/null; do :; done; done
@@ -69,6 +65,9 @@ export function formatBlock(node: RepairHost, kept: readonly ListedNode[], { evi
   echo 'Could not block Corosync. Do not fix the network before the repair has finished.'`;
 }
 
+const START_HA = `for unit in pve-ha-crm pve-ha-lrm; do ! systemctl --quiet is-enabled "$unit" || systemctl start "$unit" || exit; done`;
+const REJOIN_SCRIPT = readScript('rejoin.sh', import.meta.url);
+
 /**
  * `start` starts the engine, and `hasJoined` fails unless the node is a member in time. The hold stays on the disk until then, so a node
  * that cannot reach the others does not start again at its next boot.
@@ -78,15 +77,13 @@ export function formatRejoin(
   { hasJoined, start, stop }: Readonly<Record<'hasJoined' | 'start' | 'stop', string>>,
   context: CommandContext,
 ): string {
-  const file = quote(node.root + HOLD_FILE);
-  const lifted = quote(`${node.root}${HOLD_FILE}.lifted`);
+  const unblock = needsDropIn(node, context) ? `${UNBLOCK}\n` : '';
   const startsHa = context.evidence.kind === 'proxmox' && hasSystemd(node.observation);
-  return `trap '' HUP PIPE
-${needsDropIn(node, context) ? `${UNBLOCK}\n` : ''}[ ! -e ${file} ] || mv -f ${file} ${lifted} || exit
-(${start})
-started=$?
-[ ! -e ${lifted} ] || mv -f ${lifted} ${file}
-[ "$started" = 0 ] || exit "$started"
-(${hasJoined}) || { (${stop}); echo 'The node has not joined, so it is stopped again and stays held.'; exit 1; }
-${formatLift(node, context)}${startsHa ? `\nfor unit in pve-ha-crm pve-ha-lrm; do ! systemctl --quiet is-enabled "$unit" || systemctl start "$unit" || exit; done` : ''}`;
+  return (
+    defineFunctions({ start_engine: start, has_joined: hasJoined, stop_engine: stop }) +
+    withValues(
+      `trap '' HUP PIPE\n${unblock}${REJOIN_SCRIPT}\n${formatLift(node, context)}${startsHa ? `\n${START_HA}` : ''}`,
+      { hold_file: node.root + HOLD_FILE },
+    )
+  );
 }

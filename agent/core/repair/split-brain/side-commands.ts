@@ -1,11 +1,12 @@
 /** The shell that stops the discarded side of a split brain, and makes the data of the kept side win. */
+import { readScript } from '../../../os/read-script.ts';
 import { ALL_FENCING_NAMES } from '../../conf/watchdogs/fencing-properties.ts';
 import { formatForceStop, listUnmanaged } from '../../health/faults/split-copies.ts';
 import { hasSystemd } from '../../health/observation/host-state.ts';
 import { valueOf } from '../../health/observation/observation.ts';
 import { formatOtherGuestsStop } from '../../tool-output/proxmox-guests.ts';
-import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../tool-output/pve-database.ts';
-import { quote } from '../../shell-word.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../tool-output/pve-database.ts';
+import { defineFunctions, quote, withValues } from '../../shell-word.ts';
 import type { CommandContext } from '../command-context.ts';
 import { CIB_FILE, formatCommand, formatDatabaseBackup, formatOfflineRaise } from '../commands.ts';
 import type { RepairHost } from '../evidence.ts';
@@ -14,9 +15,12 @@ import { isActive, isQuorate, isRunning } from '../host.ts';
 import type { ListedNode, Member } from '../roster.ts';
 import { BLOCK_FENCING, formatBlock, formatHold, formatLift, needsDropIn, UNBLOCK } from './hold-commands.ts';
 
+const STOP_PROXMOX_HA_SCRIPT = readScript('stop-proxmox-ha.sh', import.meta.url);
+const STOP_PACEMAKER_SCRIPT = readScript('stop-pacemaker.sh', import.meta.url);
+const RAISE_COUNTER_SCRIPT = readScript('raise-counter.sh', import.meta.url);
+
 /** A side without an HA manager waits 120 s for the lock of the other side's. */
 const HA_STOP_S = 200;
-const PACEMAKER_STOP_S = 600;
 
 export interface KeptSide {
   readonly nodes: readonly ListedNode[];
@@ -41,16 +45,7 @@ export function listSparedGuests({ name, node }: Member, { holder }: KeptSide): 
 function formatProxmoxStop(member: Member, kept: KeptSide): string {
   const stopGuests = formatOtherGuestsStop(listSparedGuests(member, kept));
   if (!isQuorate(member.node) || isActive(member.node, 'ha-lrm') === null) return stopGuests;
-  return `stop_guests() (
-${stopGuests}
-)
-systemctl stop --no-block pve-ha-lrm
-systemctl kill --kill-who=main pve-ha-lrm 2>/dev/null
-sleep 1
-stop_guests
-timeout ${HA_STOP_S} systemctl stop pve-ha-lrm && timeout ${HA_STOP_S} systemctl stop pve-ha-crm
-[ ! -d /run/watchdog-mux.active ] || echo 'The watchdog is still armed, and will reset this node. It stays held.'
-stop_guests`;
+  return defineFunctions({ stop_guests: stopGuests }) + withValues(STOP_PROXMOX_HA_SCRIPT, { ha_stop_s: HA_STOP_S });
 }
 
 /**
@@ -62,21 +57,18 @@ function formatPacemakerStop({ node }: Member, context: CommandContext): string 
     isFenceDevice ? [] : id,
   );
   const off = [...ALL_FENCING_NAMES.filter((name) => name.endsWith('-enabled')), 'maintenance-mode'];
-  const saved = quote(`${node.root}${context.backupDirectory}/cib.xml`);
-  const draft = quote(`${node.root}${context.backupDirectory}/stopping.xml`);
+  const saved = `${node.root}${context.backupDirectory}/cib.xml`;
+  const draft = `${node.root}${context.backupDirectory}/stopping.xml`;
+  const forceStops = listUnmanaged(node.observation, ids).map(
+    (resource) => `\nCIB_file=${CIB_FILE} ${formatForceStop(resource)} || exit`,
+  );
   const stop = formatCommand({ kind: 'stop', service: 'pacemaker' }, node, context);
-  return `stop_resources() {
-  timeout 30 cibadmin --query > ${draft} || return
-  for name in ${off.join(' ')}; do CIB_file=${draft} crm_attribute --name "$name" --update false || return; done
-  CIB_file=${draft} crm_attribute --name stop-all-resources --update true || return
-  CIB_file=${draft} cibadmin --query --scope crm_config | timeout 30 cibadmin --replace --scope crm_config --xml-pipe
-}
-stop_resources || stop_resources || echo 'Could not turn fencing off on this side.'
-rm -f ${draft}
-timeout ${PACEMAKER_STOP_S} sh -c ${quote(stop)} || { echo 'Pacemaker has not stopped. Power this node off. It stays held.'; exit 1; }
-[ ! -e ${saved} ] || { rm -f ${CIB_FILE}.sig && cat ${saved} > ${CIB_FILE}; }${listUnmanaged(node.observation, ids)
-    .map((resource) => `\nCIB_file=${CIB_FILE} ${formatForceStop(resource)} || exit`)
-    .join('')}`;
+  return withValues(`${STOP_PACEMAKER_SCRIPT}${forceStops.join('')}`, {
+    draft_cib: draft,
+    stop_command: stop,
+    saved_cib: saved,
+    switches: off.join(' '),
+  });
 }
 
 /** The steps would stop the whole cluster if the sides had met since the plan. */
@@ -133,14 +125,9 @@ export const COUNTER_MARGIN = 100;
  * Raises the write counter of config.db above the one on standard input, which is that of a stopped node. Real writes do that without a
  * restart of pve-cluster, during which the writes of the other kept nodes would be lost.
  */
-export const formatCounterRaise = (node: RepairHost): string => `read -r other
-own=$(${READ_COUNTER}) || exit
-target=$((other + ${COUNTER_MARGIN}))
-[ "$own" -lt "$target" ] || { echo 'This copy already takes precedence.'; exit 0; }
-file=/etc/pve/ringmaster-counter
-if [ $((target - own)) -le ${MAX_WRITES} ] && touch "$file" 2>/dev/null; then
-  seq $((target - own)) | sed "s|.*|$file|" | xargs touch && rm -f "$file" && sync ${PVE_DATABASE}* || exit
-  own=$(${READ_COUNTER}) || exit
-  [ "$own" -lt "$target" ] || exit 0
-fi
-${formatOfflineRaise('$target', hasSystemd(node.observation))}`;
+export const formatCounterRaise = (node: RepairHost): string =>
+  defineFunctions({ read_counter: READ_COUNTER }) +
+  withValues(`${RAISE_COUNTER_SCRIPT}\n${formatOfflineRaise('$target', hasSystemd(node.observation))}`, {
+    counter_margin: COUNTER_MARGIN,
+    max_writes: MAX_WRITES,
+  });

@@ -2,10 +2,11 @@
  * Checks the network between joining hosts and the members. It opens no connection to sshd, which would ban a host that does not
  * log in. Writes nothing anywhere.
  */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { model, parse, type ConfNode } from '../../../../agent/core/conf/index.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { LinkAddress } from '../../../../agent/rpc/api.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
+import { withValues } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshHosts } from '../../network/ssh-probe/changed-links.ts';
@@ -25,15 +26,11 @@ export interface Expected {
 /** `other`: a host with another MAC address responds. */
 type Responder = 'expected' | 'other' | 'nobody';
 
+const REACH_MEMBERS_SCRIPT = readScript('reach-members.sh', import.meta.url);
+
 /** Prints "up ADDRESS" for each address that responds, and "mac ADDRESS MAC" for those on a local network. */
-const formatReachScript = (addresses: readonly string[]): string => `${PROBE_TCP_SHELL}
-for address in ${addresses.map(quote).join(' ')}; do (
-  ping -c 1 -W 2 "$address" >/dev/null 2>&1 || probe_tcp "$address" 22 | grep -qxE 'open|refused' || exit
-  echo "up $address"
-  ip=$(limited 5 getent ahosts -- "$address" | awk '{ print $1; exit }')
-  ip neighbour show to "\${ip:-$address}" 2>/dev/null | awk -v address="$address" '$4 == "lladdr" { print "mac", address, $5 }'
-) & done
-wait`;
+const formatReachScript = (addresses: readonly string[]): string =>
+  withValues(`${PROBE_TCP_SHELL}\n${REACH_MEMBERS_SCRIPT}`, {}, addresses);
 
 function findResponder(output: string, { address, macs }: Expected): Responder {
   const lines = output.split('\n').map((line) => line.split(' '));

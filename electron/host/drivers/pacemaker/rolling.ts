@@ -1,4 +1,5 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { counted } from '../../../../agent/core/counted.ts';
 import { describeScene, type Scene } from '../../../../agent/core/health/forecast/forecast.ts';
 import { textOf } from '../../../../agent/core/tool-output/sections.ts';
@@ -24,14 +25,7 @@ export const LISTS_MACHINES = "grep -sxE 'qemu-system-.*|qemu-kvm|kvm' /proc/[0-
 // shellcheck allow SC2046: It prints one word or none.
 const UNITS = `corosync $(! grep -qsE '^[[:space:]]*model:[[:space:]]*net' /etc/corosync/corosync.conf || echo corosync-qdevice) pacemaker`;
 
-/** A unit whose start is queued is still inactive. */
-const AUTOSTART = `[ -d /run/systemd/system ] || exit 0
-for unit in ${UNITS}; do
-  systemctl --quiet is-enabled "$unit" && continue
-  echo disabled
-  systemctl --quiet is-active "$unit" || [ -n "$(systemctl list-jobs --no-legend "$unit.service")" ] || echo not-started
-done
-exit 0`;
+const AUTOSTART = readScript('autostart.sh', import.meta.url);
 
 const linesOf = ({ answers }: NodeLook, question: string): string[] =>
   (textOf(answers, question) ?? '').split('\n').filter((line) => line !== '');

@@ -1,5 +1,6 @@
 /** Puts a node of Pacemaker into standby. */
-import { quote } from '../../../../agent/core/shell-word.ts';
+import { readScript } from '../../../../agent/os/read-script.ts';
+import { withValues } from '../../../../agent/core/shell-word.ts';
 import type { HaView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { StandbyNode } from '../driver.ts';
@@ -77,34 +78,21 @@ export async function requestPacemakerStandby(
   };
 }
 
+const STANDBY_NODE_SCRIPT = readScript('standby-node.sh', import.meta.url);
+
 /**
  * The attribute "standby" moves resources away: crm_attribute(8). A second one, which means nothing to Pacemaker, says that
  * "standby" is ours: an administrator's own stays when ours ends.
  */
-const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `${HA_SHELL}
-silent() { echo ${SILENT}; exit 0; }
-pidof pacemakerd >/dev/null || { echo ${ABSENT}; exit 0; }
-limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
-# Without a name in corosync.conf Pacemaker uses the host's.
-node=$(ask_pacemaker crm_node --name-for-id ${nodeId}) || silent
-[ -n "$node" ] || node=${quote(name)}
-echo "$node"
-attribute() { on=$1 name=$2; shift 2; limited 10 crm_attribute --node "$on" --name "$name" "$@"; }
-is_on() {
-  value=$(ask_pacemaker crm_attribute --node "$1" --name "$2" --query --quiet) || silent
-  case $value in [Oo][Nn] | [Tt][Rr][Uu][Ee] | [Yy]* | 1) ;; *) return 1 ;; esac
-}`;
+const pacemakerShell = ({ name, nodeId }: StandbyNode): string =>
+  withValues(`${HA_SHELL}\n${STANDBY_NODE_SCRIPT}`, {
+    silent_word: SILENT,
+    absent_word: ABSENT,
+    node_id: nodeId,
+    listed_name: name,
+  });
 
-const PACEMAKER_BEGINS = `
-! is_on "$node" standby || exit 0
-other=
-partition=$(ask_pacemaker crm_node --partition) || silent
-for one in $partition; do [ "$one" = "$node" ] || is_on "$one" standby || other=$one; done
-if [ -z "$other" ]; then
-  resources=$(pacemaker_resources) || silent
-  [ -z "$resources" ] || { echo ${ALONE}; exit 0; }
-fi
-attribute "$node" ringmaster-standby --update on 2>&1 && attribute "$node" standby --update on 2>&1`;
+const PACEMAKER_BEGINS = `\n${withValues(readScript('begin-standby.sh', import.meta.url), { alone_word: ALONE })}`;
 
 const PACEMAKER_ENDS = `
 is_on "$node" ringmaster-standby || { echo ${NOT_OURS}; exit 0; }

@@ -1,4 +1,5 @@
 /** Lists the guests of Proxmox VE with what became of their start at boot. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import type { ConfiguredGuest } from '../../../../agent/core/health/missing-workloads.ts';
 import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -6,18 +7,7 @@ import { runOn } from '../../read-host/ask-members.ts';
 
 const ANSWER_MS = 20_000;
 
-/**
- * Prints the time of the boot, whether pve-guests.service is still starting guests, the tasks that have started or stopped a guest,
- * and each guest's file with its `onboot` and `template`. The first bracket of a file begins its snapshots.
- */
-const BOOT_GUESTS_SHELL = `grep '^btime ' /proc/stat
-[ ! -d /run/systemd/system ] || systemctl list-jobs --no-legend pve-guests.service | sed 's/^/job /'
-grep -shE '^UPID:([^:]*:){4}(qm|vz)(start|stop|shutdown|suspend):' /var/log/pve/tasks/index.1 /var/log/pve/tasks/index
-cd /etc/pve/nodes || exit 1
-set --
-for file in */qemu-server/[0-9]*.conf */lxc/[0-9]*.conf; do [ ! -e "$file" ] || set -- "$@" "$file"; done
-limited 10 awk 'FNR == 1 { printf "\\nguest %s", FILENAME; own = 1 } /^\\[/ { own = 0 }
-  own && /^(onboot|template): *(1|on|yes|true) *$/ { printf " %s", $1 }' /dev/null "$@"`;
+const BOOT_GUESTS_SHELL = readScript('boot-guests.sh', import.meta.url);
 
 /** The last start or stop of each guest since the boot. The fifth field of a UPID is its time (PVE/UPID.pm). */
 function readLastTasks(printed: string): Map<string, { readonly isStart: boolean; readonly status: string }> {

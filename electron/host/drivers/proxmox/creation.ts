@@ -1,4 +1,5 @@
 /** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { familyOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
@@ -8,7 +9,7 @@ import {
   proxmoxVersionOf,
 } from '../../../../agent/core/health/observation/host-state.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote, withValues } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
@@ -32,17 +33,10 @@ const QUORUM_MS = 60_000;
 
 const AUTHKEY = '/etc/corosync/authkey';
 
+const CREATION_FACTS_SCRIPT = readScript('creation-facts.sh', import.meta.url);
+
 /** One short command, because the page asks while the administrator types. */
-const questionsFor = (names: readonly string[]): string => `limited 3 test -e /etc/pve/.members && echo mounted
-limited 3 test -e ${TREE_CONF} && echo in-cluster
-[ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || echo masked
-for file in ${AUTHKEY} ${LOCAL_CONF}; do [ ! -e $file ] || echo $file; done
-grep -Eq '^PermitRootLogin[[:space:]]+yes[[:space:]]*$' /etc/ssh/sshd_config || echo restricts-root
-ip -o address show scope global | awk '{ sub("/.*", "", $4); print "address", $4 }'
-for name in ${quoteAll(names)}; do
-  limited 2 getent ahosts -- "\${name:-$(uname -n)}" | while read -r address _; do echo "resolved $address $name"; done
-done
-exit 0`;
+const questionsFor = (names: readonly string[]): string => withValues(CREATION_FACTS_SCRIPT, {}, names);
 
 /** Takes back a creation that failed at any point, also the deletion of old files before it. */
 function undoCreation(link: RemoteHost, backup: Backup): HostAction {

@@ -1,5 +1,6 @@
 /** Reads the details and the backups of one guest of Proxmox VE. Changes nothing. */
 import * as z from 'zod';
+import { readScript } from '../../../../agent/os/read-script.ts';
 import {
   readAgentInterfaces,
   readArpTable,
@@ -8,7 +9,7 @@ import {
 } from '../../../../agent/core/guests/details/addresses.ts';
 import { describeGuest, filesAbout } from '../../../../agent/core/guests/details/describe-guest.ts';
 import { confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
+import { defineFunctions, quote, withValues } from '../../../../agent/core/shell-word.ts';
 import { parseDetails, sanitized } from '../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../api.ts';
 import { askMembers, runOn } from '../../read-host/ask-members.ts';
@@ -20,6 +21,8 @@ import { filesIn } from './guests.ts';
 /** Each storage may take its limit of 20 seconds. */
 const BACKUPS_WITHIN_MS = 120_000;
 
+const GUEST_DETAILS_SCRIPT = readScript('guest-details.sh', import.meta.url);
+
 /**
  * Prints a form feed and a name before each part. Only the guest's own node gets addresses. Those of a container are read as
  * get_interfaces in PVE/LXC.pm of pve-container reads them.
@@ -30,13 +33,10 @@ export function detailsScript(guest: NamedGuest): string {
     kind === 'vm'
       ? `grep -q '^agent:' ${quote(confOf(guest))} && limited 8 qm guest cmd ${vmid} network-get-interfaces`
       : `pid=$(limited 5 lxc-info -n ${vmid} -pH) && limited 5 nsenter --target "$pid" --net ip --json address`;
-  return `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
-for file in ${[confOf(guest), ...filesAbout(vmid)].map(quote).join(' ')}; do
-  [ -f "$file" ] || continue
-  printf '\\f%s\\n' "$file" && limited 5 cat "$file" || exit 1
-done
-printf '\\farp\\n'; cat /proc/net/arp
-printf '\\faddresses\\n'; { ${addresses}; } 2>/dev/null </dev/null; exit 0`;
+  return (
+    defineFunctions({ print_addresses: addresses }) +
+    withValues(GUEST_DETAILS_SCRIPT, {}, [confOf(guest), ...filesAbout(vmid)])
+  );
 }
 
 export function readDetails(guest: NamedGuest, printed: string): GuestDetails {

@@ -1,4 +1,6 @@
 /** Reads the /etc/pve of a host before a join or a removal. Changes nothing. */
+import { readScript } from '../../../../agent/os/read-script.ts';
+import { defineFunctions, withValues } from '../../../../agent/core/shell-word.ts';
 import { STANDALONE_SHELL } from '../../node-scripts/scripts.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { OWN_KEYS } from './clean-up.ts';
@@ -46,13 +48,12 @@ const FIND_PATHS = formatFind(
   String.raw`. -mindepth 1 -path ./priv/lock -prune -o -type d -printf '%P/\n' -o -type f -printf '%P\n'`,
 );
 
-const READ_CONTENTS = String.raw`echo start
-if limited 5 test -e /etc/pve/.members && cd /etc/pve; then
-  printf '\fpaths\n' && ${FIND_PATHS} || exit
-  for file in user.cfg ha/resources.cfg ${CA_FILE} ${NAMING_FILES.join(' ')} nodes/*/ssh_known_hosts; do
-    [ ! -f "$file" ] || { printf '\f%s\n' "$file" && limited 5 cat "$file"; } || exit
-  done
-fi`;
+const READ_CONTENTS =
+  defineFunctions({ list_paths: FIND_PATHS }) +
+  withValues(readScript('read-contents.sh', import.meta.url), {
+    ca_file: CA_FILE,
+    naming_files: NAMING_FILES.join(' '),
+  });
 
 const READ_STATE = String.raw`printf '\fpublic keys\n'; ${OWN_KEYS}
 [ ! -e /etc/corosync/authkey ] || printf '\fauthkey\n'

@@ -1,8 +1,9 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { predictDrain } from '../../../../agent/core/health/forecast/proxmox.ts';
 import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/tool-output/proxmox-guests.ts';
 import { err, ok } from '../../../../agent/core/result.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { defineFunctions, quoteAll, withValues } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../read-host/ask-members.ts';
@@ -21,22 +22,15 @@ import { requestProxmoxStandby } from './standby.ts';
 /** A guest without a time of its own gets that of a node's shutdown (stopall in PVE/API2/Nodes.pm of pve-manager). */
 const SHUTDOWN_S = 180;
 
+const SHUT_DOWN_BESIDE_HA_SCRIPT = readScript('shut-down-beside-ha.sh', import.meta.url);
+
 /**
  * HA cuts the power of a machine at the end of its time limit (shutdown in src/PVE/HA/Resources/PVEVM.pm), and qm alone does not. So
  * HA ignores the machine meanwhile. The manager then drops it from its file, and the node's own daemon reads that every ten seconds.
  * After a failure HA has the machine again, and starts it if it ends late.
  */
-const shutdownBesideHa = (sid: string, shutdown: string): string => `sid=${quote(sid)} state=started
-trap 'ha-manager set "$sid" --state "$state" || exit 1' EXIT
-trap 'exit 1' INT TERM
-ha-manager set ${quote(sid)} --state ignored || exit
-tries=60
-until status=$(cat /etc/pve/ha/manager_status) && case $status in *${quote(`"${sid}"`)}*) false ;; esac; do
-  [ $((tries -= 1)) -gt 0 ] || { echo 'HA has not released the machine, so it was not shut down'; exit 1; }
-  sleep 2
-done
-sleep 10
-${shutdown} && state=stopped`;
+const shutdownBesideHa = (sid: string, shutdown: string): string =>
+  defineFunctions({ shut_down_vm: shutdown }) + withValues(SHUT_DOWN_BESIDE_HA_SCRIPT, { sid });
 
 /** `seconds`: the time that the guest gets for a shutdown. */
 export function commandOfRun(

@@ -1,4 +1,5 @@
 /** The checks and the losses of "Separate a Node Without Reinstalling" in pvecm(1). Pure. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
 import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
@@ -21,19 +22,7 @@ export interface SeparationFacts {
   readonly cephServices: readonly string[];
 }
 
-export const SEPARATION_QUESTIONS = `limited 5 test -e /etc/pve/.members || { echo '/etc/pve is not mounted. Start pve-cluster first.'; exit 1; }
-echo guests
-for file in /etc/pve/nodes/*/qemu-server/*.conf /etc/pve/nodes/*/lxc/*.conf; do [ ! -e "$file" ] || echo "$file"; done
-for file in storage.cfg replication.cfg ha/resources.cfg; do
-  printf '\\f'
-  [ ! -e /etc/pve/$file ] || limited 5 cat /etc/pve/$file || exit 1
-done
-printf '\\f'
-for kind in mon mgr mds osd; do
-  for path in /var/lib/ceph/"$kind"/*-*; do [ ! -e "$path/keyring" ] || echo "$kind.\${path#*-}"; done
-done
-printf '\\f'
-echo end`;
+export const SEPARATION_QUESTIONS = readScript('separation-facts.sh', import.meta.url);
 
 export function readSeparationAnswers(output: string): Omit<SeparationFacts, 'name' | 'others' | 'clusterGuests'> {
   const [files = '', storageCfg = '', replicationCfg = '', haResourcesCfg = '', ceph = ''] = output.split('\f');

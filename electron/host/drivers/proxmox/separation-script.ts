@@ -1,4 +1,6 @@
 /** Starts node-scripts/separate.sh on a node, and follows it across a lost SSH connection. */
+import { readScript } from '../../../../agent/os/read-script.ts';
+import { withValues } from '../../../../agent/core/shell-word.ts';
 import type { Say } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
@@ -7,14 +9,9 @@ import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
 import { connectTo, followScript, newScriptDirectory } from '../adopted/membership/node-job.ts';
 
 /** The script's commands, as an administrator would type them. */
-export const SEPARATION_COMMANDS = `systemctl stop pve-ha-lrm pve-ha-crm pve-cluster corosync-qdevice corosync
-tar -czf ${BACKUP_DIRECTORY}/DATE-separation/backup.tar.gz /etc/corosync /var/lib/corosync /var/lib/pve-cluster/config.db*
-pmxcfs -l
-(cd /etc/pve && rm -f corosync.conf cluster-id ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
-find /etc/corosync /var/lib/corosync -maxdepth 1 ! -type d -delete
-rm -rf /etc/corosync/qdevice/net/nssdb
-kill "$(cat /run/pve-cluster.pid)"
-systemctl start pve-cluster pve-ha-lrm pve-ha-crm`;
+export const SEPARATION_COMMANDS = withValues(readScript('separation-summary.sh', import.meta.url), {
+  backup_directory: BACKUP_DIRECTORY,
+});
 
 const ASK_MS = 30_000;
 

@@ -1,4 +1,6 @@
 /** Asks Proxmox VE for its guests, its HA and HA's rules in one command. Pure: makes the script and reads its answer. */
+import { readScript } from '../../../../agent/os/read-script.ts';
+import { defineFunctions } from '../../../../agent/core/shell-word.ts';
 import { readManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { LIST_GUESTS, readResources } from './guests.ts';
 import type { GuestView } from '../../api.ts';
@@ -14,16 +16,11 @@ export interface ProxmoxState {
   readonly maintained: readonly string[];
 }
 
+const GUEST_STATE_SCRIPT = readScript('guest-state.sh', import.meta.url);
+
 /** Each call of pvesh takes a second of a processor, so the rules are read only when they are needed. Proxmox VE 8 has none. */
-export const stateScript = (withRules: boolean): string => `date +%s
-printf '\\f'
-${LIST_GUESTS} || exit 1
-command -v ha-manager >/dev/null || exit 0
-printf '\\f'
-limited 20 pvesh get /cluster/ha/status/current --output-format json || exit 1
-ha_file() { printf '\\f'; [ ! -f "/etc/pve/ha/$1" ] || limited 5 dd if="/etc/pve/ha/$1" bs=1M count=1 status=none || exit 1; }
-ha_file manager_status
-${withRules ? RULES_SCRIPT : ''}`;
+export const stateScript = (withRules: boolean): string =>
+  defineFunctions({ list_guests: LIST_GUESTS }) + `${GUEST_STATE_SCRIPT}\n${withRules ? RULES_SCRIPT : ''}`;
 
 const RULES_SCRIPT = `ha_file groups.cfg
 printf '\\f'

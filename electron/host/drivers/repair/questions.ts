@@ -1,4 +1,5 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { HIDE_KEY_SED } from '../../../../agent/core/conf/inline-key.ts';
 import { formatLookups } from '../../../../agent/core/tool-output/machine-questions.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/core/tool-output/sections.ts';
@@ -10,36 +11,17 @@ import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts'
 import { DISK_FILE } from '../../../../agent/core/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/core/tool-output/pve-database.ts';
 import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote, quoteAll, withValues } from '../../../../agent/core/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 
 /**
  * While /etc/pve hangs or is not mounted, the files are extracted from a copy of config.db. Type 8 is a regular file (DT_REG).
  * The texts are indented and not encoded, so that a capture can filter them and its sender can read them.
  */
-const PVE_STORE_SCRIPT = `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}
-${OPEN_DATABASE_COPY}
-sqlite3 db "SELECT 'counter ' || (${COUNTER_QUERY})" || exit 1
-state=$(ps -o state= -C pmxcfs)
-if [ -n "$state" ] && [ "$state" != T ]; then
-  # A write that hangs blocks its directory, and the reader may then ignore all signals.
-  { timeout -s KILL 10 ls -R /etc/pve; : > listed; } </dev/null >/dev/null 2>&1 &
-  for _ in $(seq 30); do [ -e listed ] || sleep 0.1; done
-  [ -e listed ] || state=T
-fi
-if [ -n "$state" ] && [ "$state" != T ] && [ -e /etc/pve/.members ]; then
-  [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
-else
-  sqlite3 db "WITH RECURSIVE paths(inode, path) AS (SELECT 0, 'files' UNION ALL
-    SELECT tree.inode, path || '/' || name FROM tree JOIN paths ON parent = paths.inode WHERE tree.inode != 0)
-    SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null || exit 1
-fi
-[ "$state" != T ] || mkdir -p files
-cd files 2>/dev/null || cd /etc/pve || exit 1
-find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
-for file in corosync.conf ha/resources.cfg ha/manager_status; do
-  [ ! -e "$file" ] || { echo "file $file"; { cat "$file"; echo; } | sed -E '${HIDE_KEY_SED}; s/^/ /'; }
-done`;
+const PVE_STORE_SCRIPT = withValues(
+  `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}\n${OPEN_DATABASE_COPY}\n${readScript('pve-store.sh', import.meta.url)}`,
+  { counter_query: COUNTER_QUERY, hide_key_sed: HIDE_KEY_SED },
+);
 
 /** Prints the digest of the CA in a certificate database. */
 export const formatCaDigest = (database: string): string =>

@@ -1,6 +1,7 @@
 /** Reads the reports of the jobs of a cluster shutdown (node-scripts/shutdown.sh), and finds its end. Pure. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
+import { withValues } from '../../../../agent/core/shell-word.ts';
 import { listFailures } from '../adopted/membership/node-job.ts';
 import type { ShutdownRecord } from './records.ts';
 
@@ -25,18 +26,10 @@ export interface Sightings {
   readonly lingering: readonly string[];
 }
 
+const REPORT_SCRIPT = readScript('report.sh', import.meta.url);
+
 /** After a boot, the state is that of the shutdown until the job runs again. */
-export const formatReportScript = (
-  directory: string,
-): string => `if ! cd ${quote(directory)} 2>/dev/null || [ ! -e log ]; then echo not-started; exit; fi
-alive=$(systemctl list-jobs --no-legend ringmaster-job.service | grep start; systemctl is-active ringmaster-job.service | grep ^activ)
-if cat outcome 2>/dev/null; then cat log; exit; fi
-has_rebooted() { ! grep -qxFf boot /proc/sys/kernel/random/boot_id; }
-if [ ! -s state ]; then echo preparing
-elif has_rebooted && [ -n "$alive" ] && ! grep -q ^starting state; then printf 'starting boot\\nBooting\\n'; exit
-elif [ -n "$alive" ] || { grep -qx powering-off state && ! has_rebooted; } || [ "$(systemctl is-system-running)" = stopping ]; then cat state
-else echo halted; fi
-tail -n 1 log`;
+export const formatReportScript = (directory: string): string => withValues(REPORT_SCRIPT, { directory });
 
 export function readReport(printed: string): JobReport {
   const [first = '', ...lines] = printed.trimEnd().split('\n');

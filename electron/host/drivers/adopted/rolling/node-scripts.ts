@@ -1,4 +1,5 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
+import { readScript } from '../../../../../agent/os/read-script.ts';
 import { textOf, type Answers, type Question } from '../../../../../agent/core/tool-output/sections.ts';
 import { withoutFullStop } from '../../../../../agent/core/typography.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
@@ -6,9 +7,13 @@ import { err, ok, type Result } from '../../../../../agent/core/result.ts';
 import type { SeenNode } from '../../../../../agent/core/rolling/facts.ts';
 import type { Run } from '../../../../../agent/core/rolling/run.ts';
 import { rebootLine } from '../../../../../agent/core/rolling/scripts.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { defineFunctions, quote, withValues } from '../../../../../agent/core/shell-word.ts';
 import { visibleLine } from '../../../../../agent/core/visible-text.ts';
 import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/core/updates/node-shell.ts';
+
+const READ_MARKS_SCRIPT = readScript('read-marks.sh', import.meta.url);
+const RUN_LOCKED_SCRIPT = readScript('run-locked.sh', import.meta.url);
+const REBOOT_SCRIPT = readScript('reboot.sh', import.meta.url);
 
 const FOLDER = '/run/ringmaster-rolling';
 // shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.
@@ -21,15 +26,13 @@ const noteOf = ({ id }: Pick<Run, 'id'>): string => `${FOLDER}/led-${quote(id)}`
 export const releaseScript = (run: Pick<Run, 'id'>): string => `rm -f ${noteOf(run)}`;
 
 function marksScript(led: Run | undefined): string {
-  const own = led === undefined ? '' : `! -name led-${quote(led.id)}`;
   const note = led && `${MAKE_FOLDER} && printf 'led-by %s\\n' ${quote(led.author)} > ${noteOf(led)}`;
-  return `${note ?? ''}
-[ ! -d ${FOLDER} ] || find ${FOLDER} -name 'led-*' ${own} -mmin -${LED_MINUTES} -exec cat {} +
-[ ! -e ${FOLDER}/lock ] || flock -n -s ${FOLDER}/lock true || echo "acting $(stat -c %s ${FOLDER}/output 2>/dev/null)"
-[ ! -e ${FOLDER}/reboot-ordered ] || echo rebooting
-if [ -d /run/systemd/system ]; then [ "$(systemctl is-system-running)" != stopping ] || echo rebooting
-elif [ ! -x ${REBOOT_PROGRAM} ]; then echo by-hand; fi
-exit 0`;
+  return withValues(`${note ?? ''}\n${READ_MARKS_SCRIPT}`, {
+    run_folder: FOLDER,
+    led_minutes: LED_MINUTES,
+    reboot_program: REBOOT_PROGRAM,
+    own_note: led === undefined ? '' : `led-${led.id}`,
+  });
 }
 
 /** These scripts only read, unless `led` is given: then they also mark the run as having a leader. */
@@ -84,14 +87,8 @@ export const BUSY = 75;
  * Runs one action at a time on a node. The output goes into a file, so a lost connection does not abort a migration. A daemon that
  * the action starts must not inherit the lock.
  */
-export const lockedScript = (action: string): string => `${MAKE_FOLDER} && exec 9> ${FOLDER}/lock || exit
-flock -w 5 9 || exit ${BUSY}
-trap '' HUP
-(${action}
-) > ${FOLDER}/output 2>&1 < /dev/null 9>&-
-code=$?
-tail -n 200 ${FOLDER}/output
-[ $code = 0 ]`;
+export const lockedScript = (action: string): string =>
+  defineFunctions({ locked_action: action }) + withValues(RUN_LOCKED_SCRIPT, { run_folder: FOLDER, busy_code: BUSY });
 
 interface Reboot {
   readonly node: string;
@@ -102,17 +99,12 @@ interface Reboot {
 }
 
 /** The leader saw the node empty some seconds ago, so the node checks its guests, its packages and the ring again. It needs NODE_SHELL. */
-// shellcheck allow unquoted listsGuests: It is a script of the driver.
-export const rebootScript = ({ boot, listsGuests, node, nodeIds }: Reboot, run: Run): string => `
-[ "$(${BOOT_ID_SCRIPT})" = ${quote(boot)} ] && [ ! -e ${FOLDER}/reboot-ordered ] || exit 0
-[ -z "$(${listsGuests}
-)" ] || { echo 'A guest is running on the node.'; exit 1; }
-[ -z "$(${INSTALLERS_SHELL})" ] || { echo 'A package manager has just started.'; exit 1; }
-lacks=$(ring_lacks 'yes ${nodeIds.join(' ')}' "$(ring)")
-[ -z "$lacks" ] || { echo "$lacks"; exit 1; }
-logger -t ringmaster ${quote(`cluster: notice: ${rebootLine(node, run)}`)}
-: > ${FOLDER}/reboot-ordered
-if [ -d /run/systemd/system ]; then systemctl --no-block reboot; else ${REBOOT_PROGRAM}; fi
-code=$?
-# The shutdown may end the program with a signal before it has answered.
-[ $code = 0 ] || [ $code -gt 128 ] || { rm ${FOLDER}/reboot-ordered; exit 1; }`;
+export const rebootScript = ({ boot, listsGuests, node, nodeIds }: Reboot, run: Run): string =>
+  defineFunctions({ print_boot_id: BOOT_ID_SCRIPT, list_guests: listsGuests, list_installers: INSTALLERS_SHELL }) +
+  withValues(REBOOT_SCRIPT, {
+    expected_boot: boot,
+    run_folder: FOLDER,
+    reboot_program: REBOOT_PROGRAM,
+    node_ids: nodeIds.join(' '),
+    log_line: `cluster: notice: ${rebootLine(node, run)}`,
+  });

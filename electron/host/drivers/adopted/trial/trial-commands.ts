@@ -1,6 +1,7 @@
 /** Turns the rehearsal of an apply into the list of its commands, and into a script that runs them. Pure. */
+import { readScript } from '../../../../../agent/os/read-script.ts';
 import { nameVersion } from '../../../../../agent/core/conf/version-words.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { defineFunctions, quote, withValues } from '../../../../../agent/core/shell-word.ts';
 import type { PlannedCommand, PlannedCommands } from '../../../api.ts';
 import { formatSshCommand } from '../../../fleet/ssh-command.ts';
 import { abbreviateLibraries, LIBRARIES, TIMER_FILES } from '../../../node-scripts/scripts.ts';
@@ -145,71 +146,30 @@ new_key=$(head -c 256 /dev/urandom | base64)
 print_new_key() { printf '%s\\n' "$new_key" | base64 -d; }
 `;
 
-// shellcheck allow SC2116: zsh splits only the output of a command into words.
-// shellcheck allow unquoted texts: The same holds for them as in formatRounds().
+const RUN_BY_HAND_SCRIPT = readScript('run-by-hand.sh', import.meta.url);
+
 function formatScript(cluster: string, version: number, rehearsal: Rehearsal): string {
   const { apply, countdown, keep, nodes, renew, rollBack } = rehearsal;
   const texts = new Texts(rehearsal);
   const [arm = { step: '', isWait: false, commands: [] }, ...rest] = apply;
   const cases = nodes.map(({ link, name }) => `    ${quote(name)}) ${formatSshCommand(link, "sh -c '$quoted'")} ;;`);
-  const steps = `apply() {\n${formatRounds([arm], texts)}
-
-{ while sleep 8; do renew || :; done; } >/dev/null 2>&1 &
-renewer=$!
-
-${formatRounds(rest, texts)}
-
-kill "$renewer"; renewer=
-${formatRounds(countdown, texts)}
-}
-
-keep() {\n${formatRounds(keep, texts, false)}\n}
-
-roll_back() {\n${formatRounds(rollBack, texts, false)}\n}
-
-renew() {\n${formatRounds(renew, texts, false)}\n}`;
+  const steps = defineFunctions({
+    arm: formatRounds([arm], texts),
+    apply: formatRounds(rest, texts),
+    begin_countdown: formatRounds(countdown, texts),
+    keep: formatRounds(keep, texts, false),
+    roll_back: formatRounds(rollBack, texts, false),
+    renew: formatRounds(renew, texts, false),
+    log_in: `  case $1 in\n${cases.join('\n')}\n  esac`,
+  });
   return `${comment(`Applies ${version === 0 ? 'a new corosync.conf' : `corosync.conf version ${version}`} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
 # It starts the same rollback timers as the app, without comments and without the parts that this change does not need.
 # It refuses a file that has changed since the plan.
 # It checks membership and quorum, but does not compare links and resources. Check those before you keep the change.
 (
 ${steps}
-
-on() {
-  quoted=$(script | sed "s/'/'\\\\\\\\''/g")
-  case $1 in
-${cases.join('\n')}
-  esac
-}
-run() {
-  for file in $(echo "$files"); do printf '%s %s\\n' "\${file%%=*}" "$("\${file#*=}" | base64 | tr -d '\\n')"; done | on "$1"
-}
-wait_for() {
-  tries=0
-  until run "$1"; do [ $((tries += 1)) -lt 120 ] || { echo "Timed out on $1." >&2; return 1; }; sleep 1; done
-}
-start() { how=$1; shift; for target; do "$how" "$target" & started="$started $!"; done; files=; }
-finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
-
 ${texts.format()}${rehearsal.needs.createsAuthkey ? CREATE_KEY : ''}
-files='' started='' renewer='' kept=''
-end() {
-  [ -z "$renewer" ] || kill "$renewer"
-  [ -z "$kept" ] || return 0
-  echo 'Rolling back.'; started=
-  roll_back || echo 'A node that has a rollback timer rolls back by itself.'
-  exit 1
-}
-trap end EXIT
-trap 'exit 1' INT TERM
-set -e
-apply
-printf 'All nodes run ${nameVersion(version)}. Type yes to keep it: '
-read -r answer
-[ "$answer" = yes ] || exit 1
-keep
-kept=yes
-echo 'The change was kept.'
+${withValues(RUN_BY_HAND_SCRIPT, { new_version: nameVersion(version) })}
 )
 `;
 }

@@ -1,7 +1,8 @@
 /** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
+import { readScript } from '../../../../../agent/os/read-script.ts';
 import { within } from '../../../../../agent/os/wait.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { defineFunctions, quote, withValues } from '../../../../../agent/core/shell-word.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import {
   trialBaseline,
@@ -41,6 +42,12 @@ import {
   type Service,
 } from './native-changes.ts';
 import { firewallSettingsFile, haSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
+
+const ARM_SCRIPT = readScript('arm.sh', import.meta.url);
+const SEE_FIREWALL_FILES_SCRIPT = readScript('see-firewall-files.sh', import.meta.url);
+const WAIT_FOR_STACK_SCRIPT = readScript('wait-for-stack.sh', import.meta.url);
+const CHECK_RING_SCRIPT = readScript('check-ring.sh', import.meta.url);
+const AWAIT_ROLLBACK_SCRIPT = readScript('await-rollback.sh', import.meta.url);
 
 export interface ArmRequest {
   readonly meta: TrialMeta;
@@ -174,40 +181,12 @@ ${NOTE_RING}`;
     const stdin = Object.entries(files)
       .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
-    const script = `${NODE_SHELL}${STACK_SHELL}${TIMER_SERVICE_SHELL}
-umask 077
-give_up() { leave_no_trace; echo "$2"; exit "$1"; }
-decided() { [ -e ${dir}/decided ]; }
-over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { [ ! -e ${dir}/disarmed ] || ! rollback_timer_runs; }; }
-# A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it rolled back.
-for _ in 1 2 3 4 5 6 7 8; do if ! decided || over; then break; fi; sleep 1; done
-# Its timer may be removing that trial right now, and would delete the files of this one.
-if over; then
-  [ ! -d /run/systemd/system ] || systemctl stop ringmaster-trial.service 2>/dev/null
-  leave_no_trace
-fi
-# Broken off before anything was changed.
-if [ ! -s ${dir}/meta.json ] && [ ! -e ${dir}/added ] && [ ! -e ${dir}/linked ] && ! rollback_timer_runs; then leave_no_trace; fi
-if decided; then echo 'it is still rolling back from another change'; exit 73; fi
-if ! mkdir ${dir} 2>/dev/null; then
-  # Without its rollback timer the other change would stay for good.
-  rollback_timer_runs || start_rollback_timer
-  ${ON_TRIAL}
-fi
-echo starting > "$timer_pid"
-while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || give_up 74 'the files did not arrive'; done
-(cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'
-${prepare}
-echo effect > ${dir}/phase
-echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
-start_rollback_timer >/dev/null 2>&1 || give_up 77 'its rollback timer cannot be started'
-durable ${dir}/* ${dir} ${dir}/.. /etc/systemd/system /etc/systemd/system/multi-user.target.wants
-for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40; do
-  rollback_timer_runs && exit 0
-  sleep 0.2 2>/dev/null || sleep 1
-done
-give_up 77 'its rollback timer does not start'
-`;
+    const script =
+      defineFunctions({ prepare_trial: prepare, refuse_second_trial: ON_TRIAL }) +
+      withValues(`${NODE_SHELL}${STACK_SHELL}${TIMER_SERVICE_SHELL}\n${ARM_SCRIPT}\n`, {
+        trial: dir,
+        within_s: Math.ceil(withinS),
+      });
     await this.#must(formatNote(describeTimerStart(this.#seen)) + script, CHECK_MS, stdin);
   }
 
@@ -239,16 +218,7 @@ rm -f ${next}; exit 74`;
 
   /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
   async seeFirewallFiles(id: string): Promise<void> {
-    const script = `${FIREWALL_SHELL}\n${NOT_ROLLED_BACK}
-while read -r _ _ new path; do
-  found=$(state_of "$path") || { echo '/etc/pve does not answer'; exit 74; }
-  [ "$found" = "$new" ] || { echo "$path has been replaced since this change was applied"; exit 75; }
-done < ${dir}/files
-[ ! -e ${dir}/mtime.0 ] || exit 0
-# FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).
-sleep 2
-while read -r number _ _ path; do stat -c %Y "/etc/pve/$path" > "${dir}/mtime.$number" 2>/dev/null; done < ${dir}/files
-durable ${dir}/mtime.*`;
+    const script = withValues(`${FIREWALL_SHELL}\n${NOT_ROLLED_BACK}\n${SEE_FIREWALL_FILES_SCRIPT}`, { trial: dir });
     await this.#step(id, script, STEP_MS);
   }
 
@@ -308,19 +278,9 @@ ${NOT_ROLLED_BACK}`;
 
   /** Waits until the node has the QDevice vote, and Pacemaker has taken it back, where that was so before the trial. */
   async waitForStack(id: string, withinMs: number): Promise<void> {
-    const script = `${STACK_SHELL}
-end=$(( $(now) + ${Math.ceil(withinMs / 1000)} ))
-is_back() {
-  missing='the QDevice does not vote'
-  [ ! -e ${dir}/qdevice-vote ] || has_qdevice_vote || return 1
-  missing='Pacemaker has not rejoined the cluster'
-  ! grep -qx pacemaker ${dir}/stack || has_joined_pacemaker
-}
-until is_back; do
-  ${NOT_ROLLED_BACK}
-  [ "$(now)" -lt "$end" ] || { echo "$missing"; exit 77; }
-  sleep 1
-done`;
+    const script =
+      defineFunctions({ has_not_rolled_back: NOT_ROLLED_BACK }) +
+      withValues(`${STACK_SHELL}\n${WAIT_FOR_STACK_SCRIPT}`, { within_s: Math.ceil(withinMs / 1000), trial: dir });
     await this.#step(id, script, withinMs + STEP_MS);
   }
 
@@ -341,13 +301,7 @@ least=$(( $(now) + ${Math.ceil(withinS)} ))
 
   /** Rejects while the ring lacks what it had before the trial. The rollback timer is patient with that, and a confirmation would end it. */
   async seeRingWhole(id: string): Promise<void> {
-    const script = `${NOT_ROLLED_BACK}
-for _ in 1 2 3; do
-  lacks=$(ring_lacks "$(cat ${dir}/ring)" "$(ring)")
-  [ -n "$lacks" ] || exit 0
-  sleep 1
-done
-echo "$lacks"; exit 77`;
+    const script = withValues(`${NOT_ROLLED_BACK}\n${CHECK_RING_SCRIPT}`, { trial: dir });
     await this.#step(id, script, 30_000);
   }
 
@@ -380,16 +334,10 @@ decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] |
   /** The rollback timer takes the file back now, for this reason. Resolves to what it did. */
   async rollBack(id: string, reason: string, withinMs: number): Promise<string> {
     const seconds = Math.ceil(withinMs / 1000);
-    const script = `${TIMER_SERVICE_SHELL}
-${requestRollback(reason)}
-[ -e ${dir}/decided ] || ! rollback_timer_is_down || restart_rollback_timer || exit 77
-end=$(( $(now) + ${seconds} ))
-while [ "$(now)" -lt "$end" ]; do
-  [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { cat ${dir}/outcome; exit 0; }
-  sleep 1
-done
-echo 'it is still rolling back'
-exit 79`;
+    const script = withValues(`${TIMER_SERVICE_SHELL}\n${requestRollback(reason)}\n${AWAIT_ROLLBACK_SCRIPT}`, {
+      trial: dir,
+      within_s: seconds,
+    });
     return this.#step(id, script, withinMs + 5000, ROLL_BACK);
   }
 

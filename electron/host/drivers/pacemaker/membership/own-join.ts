@@ -2,9 +2,10 @@
  * Adds hosts to a cluster that has neither pcs nor crmsh. The hosts are prepared first. Then the members load a file that
  * lists them, and keep it only when the hosts have joined.
  */
+import { readScript } from '../../../../../agent/os/read-script.ts';
 import { model, parse, type CorosyncConf } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { quote, withValues } from '../../../../../agent/core/shell-word.ts';
 import { MEMBERSHIP_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
@@ -118,6 +119,8 @@ function planStart(guards: JoinGuards, { quorum }: CorosyncConf, trial: ConfTria
   ].map((step) => withTimer(step, trial, startTimeoutMs));
 }
 
+const UNPACK_JOIN_SCRIPT = readScript('unpack-join.sh', import.meta.url);
+
 /** All nodes share one QDevice certificate. The keys pass through the app's memory and the host's standard input only. */
 function copyFilesSteps(member: TrialHost, host: TrialHost, { quorum, totem }: CorosyncConf, text: string): HostStep[] {
   const key = totem.keyFile ?? DEFAULT_KEY;
@@ -132,19 +135,10 @@ function copyFilesSteps(member: TrialHost, host: TrialHost, { quorum, totem }: C
 for path in ${paths.map(quote).join(' ')}; do [ ! -e "$path" ] || set -- "$@" "\${path#/}"; done
 [ $# = 0 ] || tar -C / -chf - "$@" | base64 -w 0`;
       const archive = await member.shell(pack, COPY_MS);
-      const unpack = `${MEMBERSHIP_SHELL}
-set -e
-read -r conf
-read -r archive
-mkdir -p /etc/corosync
-${quorum.device === null ? '' : `rm -rf ${QDEVICE_CERTIFICATES}`}
-[ -z "$archive" ] || printf %s "$archive" | base64 -d | tar -C / -xpf -
-[ ! -e ${quote(key)} ] || chmod 400 ${quote(key)}
-printf %s "$conf" | base64 -d > /etc/corosync/corosync.conf
-chmod 644 /etc/corosync/corosync.conf
-durable /etc/corosync/corosync.conf
-set +e
-check_file /etc/corosync/corosync.conf`;
+      const unpack = withValues(`${MEMBERSHIP_SHELL}\n${UNPACK_JOIN_SCRIPT}`, {
+        key_file: key,
+        old_certificates: quorum.device === null ? '' : QDEVICE_CERTIFICATES,
+      });
       await host.shell(unpack, COPY_MS, `${Buffer.from(text).toString('base64')}\n${archive}\n`);
     },
   };

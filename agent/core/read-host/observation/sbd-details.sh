@@ -1,0 +1,22 @@
+# shellcheck shell=sh
+# Prints the settings of sbd, its watchdog, and the headers of its disks.
+
+# shellcheck disable=SC2086 # It is a list.
+settings=$(grep -hs '^[[:space:]]*SBD_' $sbd_files)
+[ -n "$settings" ] || exit "$no_file"
+setting() { printf '%s\n' "$settings" | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\"'\r"; }
+printf '%s\n' "$settings"
+# shellcheck disable=SC2086 # It is a list.
+grep -ls '^[[:space:]]*SBD_' $sbd_files | sed 's/^/file /'
+[ ! -d /run/systemd/system ] || echo "start-timeout $(systemctl show --value -p TimeoutStartUSec sbd)"
+watchdog=$(setting SBD_WATCHDOG_DEV)
+[ -c "${watchdog:-/dev/watchdog}" ] || echo "watchdog missing"
+if [ -e /sys/module/softdog/initstate ] && [ ! -e /sys/class/watchdog/watchdog1 ]; then
+  if loads_softdog; then echo 'watchdog softdog'; else echo 'watchdog softdog-until-reboot'; fi
+fi
+for device in $(setting SBD_DEVICE | tr ';' ' '); do
+  echo "disk $device"
+  timeout -k 1 3 sbd -d "$device" dump 2>/dev/null || continue
+  [ "$(setting SBD_STARTMODE)" != clean ] || timeout -k 1 3 sbd -d "$device" list 2>/dev/null
+done
+exit 0
