@@ -68,6 +68,7 @@ export class RemoteHost {
   #ssh: SshConnection | null = null;
   #retrySilent: (() => void) | null = null;
   #client: AgentClient | null = null;
+  #replaced: AgentClient | null = null;
   #pulse: AgentPulse | null = null;
   #installing: Promise<unknown> | null = null;
   /** When the last installation ended with an answer of its agent, or without one. Infinity until then. */
@@ -475,7 +476,10 @@ export class RemoteHost {
     const client = await openAgent(
       ssh,
       {
-        report: (report) => this.#takeReport(report),
+        report: (report) => {
+          if (this.report?.fileSystem === null && report.fileSystem !== null) void this.#leaveReplacedAgent(ssh);
+          this.#takeReport(report);
+        },
         event: limited.pass,
         step: (operation, step) => events.step(operation, step),
         treeChanged: (path) => events.treeChanged(path),
@@ -503,7 +507,8 @@ export class RemoteHost {
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
       const reason = await client.closed;
       if (reason instanceof LimitExceeded) throw reason;
-      if (this.#installing === null) this.#noteNoAgent({ kind: 'failed', reason: reason.message });
+      if (this.#installing === null && this.#replaced !== client)
+        this.#noteNoAgent({ kind: 'failed', reason: reason.message });
     } finally {
       limited.stop();
       this.#pulse.stop();
@@ -511,6 +516,16 @@ export class RemoteHost {
       client.close();
       events.changed();
     }
+  }
+
+  /** The session outlives an upgrade that `pvecm`, a package or another app has made, and would keep running the former version. */
+  async #leaveReplacedAgent(ssh: SshConnection): Promise<void> {
+    const client = this.#client;
+    if (client === null || this.simulated || this.#replacedMs === Infinity) return;
+    const version = (await detectAgent(ssh).catch(() => null))?.version ?? null;
+    if (version === null || version === client.greeting.version) return;
+    this.#replaced = client;
+    client.close();
   }
 
   #takeReport(report: NodeReport, wasAnswering = this.reachable): void {

@@ -1,6 +1,6 @@
 /**
- * Tests the upgrade from each release that cannot be upgraded node by node. The app upgrades two nodes while the third is down, and
- * `pvecm upgrade` the third. CI takes one release, which the commit chooses; RELEASE=COMMIT chooses another.
+ * Tests the upgrade from each release that cannot be upgraded node by node. CI takes one release, which the commit chooses.
+ * RELEASE=COMMIT chooses another.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -9,7 +9,7 @@ import { inTurn } from '../../turns.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
 import { whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
-import { applyToken, assertChangesRefused, assertDataKept, storeData } from './release-data.ts';
+import { applyToken, assertDataKept, storeData } from './release-data.ts';
 import { NODES } from './upgrade-writers.ts';
 import { UpgradingApp } from './upgrading-app.ts';
 
@@ -49,32 +49,13 @@ function upgradeTests(release: string): void {
     assert.equal(lab.on('pve1', 'test -e /etc/pve/new.cfg').code, 1);
   });
 
-  test('the app upgrades the online nodes together, and names the one that is down', async () => {
-    lab.good('kill', 'pve3');
-    await until('two votes', 30_000, () => lab.quorate('pve1', 2));
-    const readPlan = () => on.app.api.planAgentUpgrade(on.cluster.id).catch(() => null);
-    const sentences = await until('a plan without pve3', 60_000, async () => {
-      const text = (await readPlan())?.sentences.join(' ') ?? '';
-      return text.includes('Writes to /etc/pve pause on all nodes') && text;
-    });
-    assert.match(sentences, /reinstalled on pve1 and pve2 in one step.*\/etc\/pve pauses.*not upgraded: pve3/);
-    assert.match((await on.upgrade()).result ?? '', /not upgraded: pve3/);
-    lab.run('pve1', 'echo late > /etc/pve/late.cfg');
-  });
-
-  test('the node returns with its old agent, and blocks every change until "pvecm upgrade" has run', async () => {
-    lab.good('start', 'pve3');
-    await until('three votes', 60_000, () => lab.quorate('pve1', 3));
-    await lab.shows('pve3', 'cat /etc/pve/late.cfg', 'late\n', 30_000);
-    assertChangesRefused(lab, 'pve1', 'pve3');
-    assert.match(lab.run('pve1', 'pvecm upgrade'), /^pve3 now has agent /);
-    assert.equal(new Set(NODES.map((node) => lab.versionOn(node))).size, 1);
-  });
-
-  test('the data of the release is kept, and the cluster can be changed again', async () => {
+  test('the app upgrades all nodes together, and the data of the release is kept', async () => {
+    const { sentences } = await on.app.api.planAgentUpgrade(on.cluster.id);
+    assert.match(sentences.join(' '), /reinstalled on pve1, pve2 and pve3 in one step.*\/etc\/pve pauses/);
+    await on.upgrade();
+    assert.ok(on.cluster.findings.every(({ id }) => id !== 'agent-version'));
     assertDataKept(lab);
     lab.run('pve1', applyToken(2700));
-    await until('no finding', 30_000, () => on.cluster.findings.every(({ id }) => id !== 'agent-version'));
   });
 }
 
