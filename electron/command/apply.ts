@@ -8,6 +8,7 @@ import type { ApplyConfRequest, ClusterView, ConfPlan, EndedApply } from '../hos
 import type { Client } from './back-end.ts';
 import { catchInterrupts, followOperation } from './follow-operation.ts';
 import { repeated, secondsFrom, withLoginOptions } from './options.ts';
+import { refuse } from './outcome.ts';
 import { progress } from './output.ts';
 import { listChoices, runWithPlan, withFileOptions, type Outcome, type PlanOptions } from './plan.ts';
 
@@ -49,27 +50,25 @@ export function addApplyCommand(program: Command): void {
   const exitCodes = '0 kept or nothing to change, 1 rolled back, 2 refused, 3 unknown or not fully rolled back.';
   withLoginOptions(command, exitCodes).action((file: string, options: Choices & PlanOptions) =>
     runWithPlan(file, options, async (session, cluster, plan) => {
-      const refusal = (await session.whyRefused('apply-conf', cluster)) ?? whyNotConfirmed(plan, options);
-      if (refusal !== null) return refused(refusal);
+      const refusal = await session.whyRefused('apply-conf', cluster);
+      const reasons = refusal === null ? listUnconfirmed(plan, options) : [refusal];
+      if (reasons.length > 0) return refuse(...reasons);
       const signal = catchInterrupts('Interrupted. Rolling back; press Ctrl+C again to stop waiting.', BY_THEMSELVES);
       return applyPlan({ client: session, clusterId: cluster.id, signal, report: progress }, plan, options);
     }),
   );
 }
 
-const refused = (reason: string): Outcome => ({ outcome: 'refused', message: `Nothing was changed. ${reason}` });
-
 /** `--yes` makes none of the risky choices. */
-export function whyNotConfirmed(plan: ConfPlan, choices: Choices): string | null {
+export function listUnconfirmed(plan: ConfPlan, choices: Choices): string[] {
   const { ha, quorum, rollback } = listChoices(plan);
-  const missing = [
+  return [
     choices.allowQuorumLoss !== true && quorum,
     !(choices.disarmHa === true && plan.ha?.canDisarm === true) && plan.ha?.refusalWhileArmed,
     choices.disarmHa !== true && choices.keepHaArmed !== true && ha,
     choices.allowUnsafeRollback !== true && rollback,
     choices.yes !== true && 'Add --yes to apply this plan.',
   ].flatMap((sentence) => sentence || []);
-  return missing.length === 0 ? null : missing.join(' ');
 }
 
 interface Run {
@@ -101,7 +100,7 @@ export async function applyPlan(run: Run, plan: ConfPlan, choices: Choices): Pro
     if (signal.aborted) throw new Error('The apply was interrupted.');
     ({ operation } = await client.api.applyConf(clusterId, request));
   } catch (error) {
-    return refused(messageOf(error));
+    return refuse(messageOf(error));
   }
   const { error, state } = await followOperation(client, operation, signal, report);
   const said = state === 'done' ? await decideTrial(run, choices) : { isKept: false, words: [error ?? ''] };
@@ -167,7 +166,7 @@ async function readOutcome(
   const ended = await readEnd();
   const unknown = (reason: string): Outcome => ({ outcome: 'unknown', message: `${said} ${reason}` });
   if (ended?.outcome === 'confirmed') return { outcome: 'kept', message: 'The change had already been kept.' };
-  if (ended?.outcome === 'refused') return refused(said);
+  if (ended?.outcome === 'refused') return refuse(said);
   if (ended === undefined || !isOver()) return unknown(BY_THEMSELVES);
   if (ended.incomplete !== undefined) return unknown(`The rollback is incomplete on ${ended.incomplete}`);
   const findDoubt = () =>

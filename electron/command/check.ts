@@ -6,10 +6,11 @@ import { Option, type Command } from 'commander';
 import { MAX_CAPTURE_BYTES } from '../../agent/core/intake/capture-format.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { CaptureFile } from '../host/api.ts';
+import { adviseAcknowledging } from './acknowledge.ts';
 import { withLoginOptions, type LoginOptions } from './options.ts';
 import { EXIT, print, printJson } from './output.ts';
 import { readInput } from './read-input.ts';
-import { formatMetrics, formatText } from './report-formats.ts';
+import { formatMetrics, formatText, type MoreAdvice } from './report-formats.ts';
 import { buildReport, worstState } from './report.ts';
 import { Session, type Subject } from './session.ts';
 import { hidePassword } from './targets.ts';
@@ -38,7 +39,11 @@ async function check(targets: readonly string[], options: CheckOptions): Promise
   const state = worstState(reports.map((report) => report.state));
   if (options.json === true) printJson({ state, clusters: reports });
   else if (options.prometheus === true) print(formatMetrics(reports, Date.now()));
-  else print(formatText(subjects, options.brief === true));
+  else {
+    const adviseMore: MoreAdvice = (findings, own) =>
+      own.every((target) => hosts.includes(target)) ? adviseAcknowledging(findings, own, options) : [];
+    print(formatText(subjects, options.brief === true, adviseMore));
+  }
   process.exitCode = EXIT[state];
 }
 

@@ -11,7 +11,8 @@ import type { ClusterView } from '../host/api.ts';
 import type { Client } from './back-end.ts';
 import { catchInterrupts } from './follow-operation.ts';
 import { withLoginOptions, type LoginOptions } from './options.ts';
-import { EXIT, print, printJson, progress } from './output.ts';
+import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
+import { EXIT, progress, tellOnce } from './output.ts';
 import { Session } from './session.ts';
 
 interface Choices {
@@ -37,9 +38,7 @@ const EXIT_CODES = {
   unknown: EXIT.unknown,
 } as const;
 
-interface Outcome {
-  readonly outcome: keyof typeof EXIT_CODES;
-  readonly message: string;
+interface Outcome extends Ending<keyof typeof EXIT_CODES> {
   /** The report in JSON, once a drill has run. */
   readonly report?: unknown;
 }
@@ -85,25 +84,20 @@ export function addDrillCommand(program: Command): void {
         const { cluster } = session.requireCluster();
         if (fault === null) return session.api.stopDrill(cluster.id).then(() => STOPPED);
         const refusal = await session.whyRefused('drill', cluster);
-        if (refusal !== null) return refused(refusal);
+        if (refusal !== null) return refuse(refusal);
         const interrupt = () => catchInterrupts('Interrupted. Stopping the drill.', 'The block ends by itself.');
         return runDrill(session, cluster, fault, options, interrupt);
       };
-      const result = await run().catch((error: unknown): Outcome => ({
-        outcome: 'unknown',
-        message: messageOf(error),
-      }));
+      const result: Outcome = await run().catch(toUnknown);
       session?.close();
-      if (options.json === true) printJson({ report: null, ...result });
-      else if (result.outcome === 'refused' || result.outcome === 'unknown') progress(result.message);
-      else print(`${result.message}\n`);
-      process.exitCode = result === STOPPED ? EXIT.ok : EXIT_CODES[result.outcome];
+      const json = options.json === true ? { report: result.report ?? null } : null;
+      const hasRun = result.outcome !== 'refused' && result.outcome !== 'unknown';
+      printEnding(result, result === STOPPED ? EXIT.ok : EXIT_CODES[result.outcome], json, hasRun);
     },
   );
 }
 
 const STOPPED: Outcome = { outcome: 'stopped', message: 'The drill was stopped.' };
-const refused = (reason: string): Outcome => ({ outcome: 'refused', message: `Nothing was changed. ${reason}` });
 
 function toFault({ isolate, link, node, power, qdevice }: Choices): Fault {
   if (isolate !== undefined) return { kind: 'isolate', node: isolate };
@@ -130,11 +124,12 @@ async function runDrill(
   const request = { fault, guests: choices.guests ?? null, watch: choices.watch ?? null };
   const plan = await api.planDrill(id, request);
   const workloads = listAffected(plan);
-  [plan.title, ...formatRows({ plan, request, measured: NOT_MEASURED }), plan.forecast.basis, ...plan.warnings].forEach(
-    (line) => progress(line),
-  );
+  progress(plan.title);
+  // The result repeats the forecast beside the measured times.
+  const forecast = [...formatRows({ plan, request, measured: NOT_MEASURED }), plan.forecast.basis];
+  for (const line of [...(choices.yes === true ? [] : forecast), ...new Set(plan.warnings)]) progress(line);
   // No flag would help.
-  if (plan.refusals.length > 0) return refused(plan.refusals.join(' '));
+  if (plan.refusals.length > 0) return refuse(...plan.refusals);
   const needsName = choices.confirm !== undefined || workloads.length > 0 || fault.kind === 'isolate';
   const missing = [
     ...(needsName && choices.confirm !== name
@@ -144,17 +139,17 @@ async function runDrill(
       : []),
     ...(choices.yes === true ? [] : ['Add --yes to run this drill.']),
   ];
-  if (missing.length > 0) return refused(missing.join(' '));
+  if (missing.length > 0) return refuse(...missing);
   const signal = catchSignals();
   const started = await api
     .startDrill(id, request, { clusterName: name, workloads })
     .catch((error: unknown) => ({ error }));
-  if (typeof started !== 'string') return refused(messageOf(started.error));
+  if (typeof started !== 'string') return refuse(messageOf(started.error));
   const find = async (): Promise<Drill | undefined> => (await api.drills(id)).find((drill) => drill.id === started);
-  let told: string | null = null;
+  const tell = tellOnce(progress);
   const hasEnded = async (): Promise<boolean> => {
     const { outcome = null, waitsFor = null } = (await find()) ?? {};
-    if (waitsFor !== null && waitsFor !== told) progress((told = waitsFor));
+    if (waitsFor !== null) tell(waitsFor);
     if (outcome === null && signal.aborted) await api.stopDrill(id);
     return outcome !== null;
   };

@@ -2,7 +2,7 @@
 import { until } from '../../agent/os/wait.ts';
 import type { OperationView } from '../host/api.ts';
 import type { Client } from './back-end.ts';
-import { EXIT, progress } from './output.ts';
+import { EXIT, progress, tellOnce } from './output.ts';
 
 /** One Ctrl+C may arrive twice: from the terminal, and from the launcher. */
 const REPEAT_MS = 1000;
@@ -32,7 +32,7 @@ export async function followOperation(
   signal: AbortSignal,
   report: (line: string) => void,
 ): Promise<OperationView> {
-  const told = new Set<string>();
+  const tell = tellOnce(report);
   const find = (): OperationView => {
     const view = client.snapshot().operations.find((operation) => operation.id === id);
     if (view === undefined) throw new Error('The operation is no longer known.');
@@ -40,11 +40,8 @@ export async function followOperation(
   };
   const hasEnded = async (): Promise<boolean> => {
     const { cancellable, state, steps } = find();
-    for (const step of steps.filter((one) => one.state !== 'waiting' && one.state !== 'skipped')) {
-      const line = step.state === 'failed' ? `Failed: ${step.title}` : step.title;
-      if (!told.has(line)) report(line);
-      told.add(line);
-    }
+    for (const step of steps.filter((one) => one.state !== 'waiting' && one.state !== 'skipped'))
+      tell(step.state === 'failed' ? `Failed: ${step.title}` : step.title);
     if (signal.aborted && cancellable) await client.api.cancel(id).catch(() => undefined);
     return state !== 'running';
   };

@@ -2,9 +2,10 @@
 import { Option, type Command } from 'commander';
 import { nodeNamed } from '../../agent/core/conf/named-node.ts';
 import { findingText } from '../../agent/core/health/finding.ts';
+import { answerText } from '../../agent/core/may-stop/answer-text.ts';
 import { stopFacts } from '../../agent/core/may-stop/collect.ts';
 import type { StopEnding } from '../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts';
+import { mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterMember } from '../host/api.ts';
 import type { Client } from './back-end.ts';

@@ -1,5 +1,6 @@
 /** The options that all subcommands share. None takes a secret, because every user sees the arguments of a process. */
 import { InvalidArgumentError, type Command } from 'commander';
+import { quoteAll } from '../../agent/core/shell-word.ts';
 
 export interface LoginOptions {
   readonly user?: string;
@@ -22,6 +23,12 @@ export const secondsFrom =
     if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
     throw new InvalidArgumentError(`Enter a whole number of seconds from ${least} to ${most}.`);
   };
+
+/** Another `ringmaster` command with the same login and settings, ready to paste. */
+export function formatCommand(words: readonly string[], { identity, jump, settings, user }: LoginOptions): string {
+  const given = Object.entries({ user, identity, jump, settings });
+  return quoteAll(['ringmaster', ...words, ...given.flatMap(([name, value]) => (value ? [`--${name}`, value] : []))]);
+}
 
 const TARGETS = `A target is [USER@]HOST[:PORT], a host of ~/.ssh/config, or the name of a host, node or cluster that the app
 has saved. One node is enough: the others are found from it.`;

@@ -11,6 +11,15 @@ export const printJson = (value: unknown): void => print(`${JSON.stringify(value
 
 export const progress = (line: string): void => void process.stderr.write(`${visibleText(line)}\n`);
 
+/** Returns a function that passes each line on only the first time. */
+export function tellOnce(report: (line: string) => void): (line: string) => void {
+  const told = new Set<string>();
+  return (line) => {
+    if (!told.has(line)) report(line);
+    told.add(line);
+  };
+}
+
 /** process.exit() drops what a pipe has not taken yet. */
 export async function flushOutput(): Promise<void> {
   await Promise.all(

@@ -10,7 +10,8 @@ import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterView, ConfPlan, OpenedConf } from '../host/api.ts';
 import type { Client } from './back-end.ts';
 import { repeated, withLoginOptions, type LoginOptions } from './options.ts';
-import { EXIT, print, printJson, progress } from './output.ts';
+import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
+import { EXIT, print, progress } from './output.ts';
 import { readInput } from './read-input.ts';
 import { Session } from './session.ts';
 
@@ -28,10 +29,7 @@ const EXIT_CODES = {
   unknown: EXIT.unknown,
 } as const;
 
-export interface Outcome {
-  readonly outcome: keyof typeof EXIT_CODES;
-  readonly message: string;
-}
+export type Outcome = Ending<keyof typeof EXIT_CODES>;
 
 export interface Review extends Outcome {
   /** Only with `planned`. `present` is the cluster's file. */
@@ -77,18 +75,15 @@ export async function runWithPlan(file: string, options: PlanOptions, apply: App
     progress(`Checking the file on the nodes of ${cluster.name}`);
     review = await session.inTime(reviewFile(session, cluster.id, text));
     if (review.change === undefined) return review;
-    if (options.json !== true) print(formatChange(review.change));
+    if (options.json !== true) print(formatChange(review.change, apply === null));
     if (apply !== null) return apply(session, cluster, review.change.plan);
     const { quorum } = listChoices(review.change.plan);
-    return quorum === undefined ? review : { outcome: 'refused', message: `Nothing was changed. ${quorum}` };
+    return quorum === undefined ? review : refuse(quorum);
   };
-  const { message, outcome } = await run().catch((error: unknown): Outcome => {
-    return { outcome: 'unknown', message: messageOf(error) };
-  });
+  const ending = await run().catch(toUnknown);
   session?.close();
-  if (options.json === true) printJson({ outcome, message, plan: review?.change ? toJson(review.change) : null });
-  else (EXIT_CODES[outcome] === EXIT.ok ? (line: string) => print(`${line}\n`) : progress)(message);
-  process.exitCode = EXIT_CODES[outcome];
+  const json = options.json === true ? { plan: review?.change ? toJson(review.change) : null } : null;
+  printEnding(ending, EXIT_CODES[ending.outcome], json);
 }
 
 /** With these, a node does not have or does not run the cluster's file. */
@@ -123,7 +118,7 @@ export async function reviewFile(client: Client, clusterId: string, text: string
     return { outcome: 'planned', message: 'Nothing was changed.', change: { plan, present: opened.file.text } };
   } catch (error) {
     const hideKeys = createKeyFilter(text, opened.file.text);
-    return { outcome: 'refused', message: `Nothing was changed. ${hideKeys(messageOf(error))}` };
+    return refuse(hideKeys(messageOf(error)));
   }
 }
 
@@ -148,8 +143,8 @@ export function listChoices({
 
 type Change = NonNullable<Review['change']>;
 
-/** The log of a pipeline must not get an inline key. */
-function formatChange({ plan, present }: Change): string {
+/** The log of a pipeline must not get an inline key. An apply omits the choices, because its refusal names those that are missing. */
+function formatChange({ plan, present }: Change, namesChoices: boolean): string {
   const { ha, text, timers } = plan;
   const hideKeys = createKeyFilter(present, text);
   const choices = listChoices(plan);
@@ -157,14 +152,19 @@ function formatChange({ plan, present }: Change): string {
     ha?.sentence,
     ha?.advice,
     ha?.needsDisarm === true && ha.warningWhileDisarmed,
-    ha?.refusalWhileArmed,
+    namesChoices && ha?.refusalWhileArmed,
     ...(timers?.changes.map(({ fromS, name, toS, why }) => `${name} is raised from ${fromS} s to ${toS} s. ${why}`) ??
       []),
     ...(timers?.manual ?? []),
-    choices.ha,
-    choices.rollback,
+    namesChoices && choices.ha,
+    namesChoices && choices.rollback,
   ].flatMap((note) => note || []);
-  const lines = [...unifiedDiff(present, text, hideKeys), '', ...formatPlan(plan).trimEnd().split('\n'), ...notes];
+  const lines = [
+    ...unifiedDiff(present, text, hideKeys),
+    '',
+    ...formatPlan(plan).trimEnd().split('\n'),
+    ...new Set(notes),
+  ];
   return `${lines.map(hideKeys).join('\n')}\n`;
 }
 

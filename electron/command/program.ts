@@ -1,5 +1,6 @@
 /** The subcommands of `ringmaster`, with their options. */
 import { Command } from 'commander';
+import { addAcknowledgeCommand } from './acknowledge.ts';
 import { addApplyCommand } from './apply.ts';
 import { addCheckCommand } from './check.ts';
 import { addDrillCommand } from './drill.ts';
@@ -19,6 +20,7 @@ export function createProgram(): Command {
     .exitOverride()
     .configureOutput({ outputError: (text) => progress(withoutValue(text).trimEnd()) });
   const changes = [addPlanCommand, addApplyCommand, addDrillCommand, addShutdownCommands];
-  for (const add of [addCheckCommand, addMayStopCommand, ...changes, addWatchCommand]) add(program);
+  for (const add of [addCheckCommand, addAcknowledgeCommand, addMayStopCommand, ...changes, addWatchCommand])
+    add(program);
   return program;
 }

@@ -1,6 +1,7 @@
 /** Writes the result of `check` for a person or a monitoring plugin, and for Prometheus. Pure. */
-import { findingText } from '../../agent/core/health/finding.ts';
+import type { Finding } from '../../agent/core/health/finding.ts';
 import { formatChecks, formatProblems } from '../../agent/core/health/presenter/plain-text.ts';
+import { formatRemedy, type Instruction } from '../../agent/core/health/presenter/remedy-lines.ts';
 import { gauge, metricsText, type Labels, type Sample } from '../../agent/core/metrics-text.ts';
 import { visibleLine } from '../../agent/core/visible-text.ts';
 import { EXIT, type State } from './output.ts';
@@ -22,19 +23,28 @@ function formatPerformance(reports: readonly Report[]): string {
   return ` | nodes_online=${online};;;0;${nodes.length} errors=${count('error')};;;0 warnings=${count('warning')};;;0`;
 }
 
+/** The instructions for a problem of the cluster of these targets that only the command line has. */
+export type MoreAdvice = (findings: readonly Finding[], targets: readonly string[]) => Instruction[];
+
 /** `isBrief` leaves out the findings. The commands of their fixes may have pipes, which no plugin may print. */
-export function formatText(subjects: readonly Subject[], isBrief: boolean): string {
-  const all = subjects.map((subject) => ({ cluster: subject.cluster, report: buildReport(subject) }));
+export function formatText(subjects: readonly Subject[], isBrief: boolean, adviseMore: MoreAdvice = () => []): string {
+  const all = subjects.map((subject) => ({ ...subject, report: buildReport(subject) }));
   const reports = all.map(({ report }) => report);
   const state = worstState(reports.map((report) => report.state));
   const worstFirst = reports.toSorted((a, b) => Number(b.state === state) - Number(a.state === state));
-  const details = all.flatMap(({ cluster, report }) => {
+  const details = all.flatMap(({ cluster, isComplete, report, targets }) => {
     if (cluster === null) return [];
     const title = all.length > 1 ? [`${report.state.toUpperCase()} - ${nameOf(report)}`] : [];
     // Other advice is left out, but an ordinary update of the packages turns this one into an outage.
     const upgrade = isBrief ? [] : cluster.health.causes.filter(({ fault }) => fault === 'corosync-not-ready');
-    const notes = [...upgrade.map(findingText), ...report.gaps].map((note) => `Note: ${note}`);
-    const blocks = [[...title, ...formatChecks(cluster)], ...(isBrief ? [] : formatProblems(cluster)), notes];
+    // The first line may have the gaps already.
+    const gaps = report.summary === report.gaps.join(' ') ? [] : report.gaps;
+    const notes = [
+      ...upgrade.flatMap(({ message, remedy }) => [`Note: ${message}`, ...formatRemedy(remedy, 'Action: ')]),
+      ...gaps.map((gap) => `Note: ${gap}`),
+    ];
+    const problems = isBrief ? [] : formatProblems(cluster, (findings) => adviseMore(findings, targets));
+    const blocks = [[...title, ...formatChecks(cluster, isComplete)], ...problems, notes];
     return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`));
   });
   const first = formatFirstLine(state, worstFirst.map(summarize).join(' ')) + formatPerformance(reports);

@@ -65,7 +65,12 @@ export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
     nodes: isReachable
       ? members.map((node) => ({ name: node.name, isOnline: node.state !== 'absent', state: node.status.state }))
       : [],
-    checks: rows.map(({ id, state: result, summary, title }) => ({ id, title, state: result, summary })),
+    checks: rows.map(({ id, state: result, summary, title }) => ({
+      id,
+      title,
+      state: result === 'passed' && !isComplete ? ('unknown' as const) : result,
+      summary,
+    })),
     findings: problems.map(toFinding),
     gaps,
   };

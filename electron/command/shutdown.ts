@@ -1,14 +1,15 @@
 /** `ringmaster shutdown` and `ringmaster start`: the whole cluster. The nodes do the work, and the commands follow it. */
 import type { Command } from 'commander';
+import { formatInstruction, type Instruction } from '../../agent/core/health/presenter/remedy-lines.ts';
 import { messageOf } from '../../agent/core/result.ts';
-import { quoteAll } from '../../agent/core/shell-word.ts';
 import { until } from '../../agent/os/wait.ts';
 import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { ConnectionState, ProcedurePlan, ShutdownView } from '../host/api.ts';
 import { followOperation } from './follow-operation.ts';
 import { whyNotRead } from './logins.ts';
-import { secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
-import { EXIT, print, printJson, progress } from './output.ts';
+import { formatCommand, secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
+import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
+import { EXIT, print, progress, tellOnce } from './output.ts';
 import { Session } from './session.ts';
 import { deleteKeys, loadKeys, saveKeys } from './shutdown-keys.ts';
 import { withLogin } from './targets.ts';
@@ -37,10 +38,7 @@ const NEEDS_NO_ACTION: readonly ConnectionState['kind'][] = ['connecting', 'conn
 type Follower = Pick<Session, 'api' | 'connect' | 'files' | 'snapshot'>;
 type Answer = ShutdownView['answers'][number];
 
-interface Outcome {
-  readonly outcome: keyof typeof EXIT_CODES;
-  readonly message: string;
-}
+type Outcome = Ending<keyof typeof EXIT_CODES>;
 
 export function addShutdownCommands(program: Command): void {
   const shutdown = program
@@ -80,58 +78,51 @@ async function run(
 ): Promise<void> {
   let session: Session | undefined;
   const attempt = async (): Promise<Outcome> => work((session = new Session(targets, options, 'change')));
-  const { message, outcome } = await attempt().catch((error: unknown): Outcome => ({
-    outcome: 'unknown',
-    message: messageOf(error),
-  }));
+  const ending = await attempt().catch(toUnknown);
   session?.close();
-  if (options.json === true) printJson({ outcome, message });
-  else if (EXIT_CODES[outcome] === EXIT.ok) print(`${message}\n`);
-  else progress(message);
-  process.exitCode = EXIT_CODES[outcome];
+  printEnding(ending, EXIT_CODES[ending.outcome], options.json === true ? {} : null);
 }
 
-const refused = (reason: string): Outcome => ({ outcome: 'refused', message: `Nothing was changed. ${reason}` });
-
-const formatPlan = ({ checks, notes = [], steps }: ProcedurePlan): string =>
+/** A shutdown that begins prints its steps as they run, so it needs only the warnings. */
+const formatPlan = ({ checks, notes = [], steps }: ProcedurePlan, begins: boolean): string =>
   [
-    ...checks.map(({ detail }) => detail),
-    ...notes,
-    ...steps.map(({ title, where }) => `  ${where}: ${title}`),
+    ...checks.map(({ detail }) => `Warning: ${detail}`),
+    ...(begins ? [] : [...notes, ...steps.map(({ title, where }) => `  ${where}: ${title}`)]),
     '',
   ].join('\n');
 
-async function shutDown(session: Session, { json, killAfter, yes }: Options): Promise<Outcome> {
+async function shutDown(session: Session, options: Options): Promise<Outcome> {
+  const { json, killAfter, yes } = options;
   progress('Reading the cluster');
   await session.connect();
   const { cluster, gaps } = session.requireCluster(true);
   gaps.forEach((gap) => progress(gap));
   const refusal = await session.whyRefused('shut-down-cluster', cluster);
-  if (refusal !== null) return refused(refusal);
+  if (refusal !== null) return refuse(refusal);
   const request = { killAfterS: killAfter ?? null };
   let operation: string;
   try {
     const plan = await session.api.planShutdown(cluster.id, request);
     const failed = plan.checks.find(({ state }) => state === 'fail');
-    if (failed !== undefined) return refused(failed.detail);
-    if (json !== true) print(formatPlan(plan));
-    if (yes !== true) return refused('Add --yes to shut the cluster down.');
+    if (failed !== undefined) return refuse(failed.detail);
+    if (json !== true) print(formatPlan(plan, yes === true));
+    if (yes !== true) return refuse('Add --yes to shut the cluster down.');
     ({ operation } = await session.api.shutDownCluster(cluster.id, request));
   } catch (error) {
-    return refused(messageOf(error));
+    return refuse(messageOf(error));
   }
   const { error } = await followOperation(session, operation, new AbortController().signal, progress);
   const view = session.snapshot().shutdowns?.find(({ clusterId }) => clusterId === cluster.id);
   if (error !== null || view === undefined) throw new Error(error ?? 'The shutdown is no longer known.');
   saveKeys(session.files, view.id);
-  return follow(session, view.id, ({ phase }) => phase === 'off');
+  return follow(session, view.id, options, ({ phase }) => phase === 'off');
 }
 
 export async function startCluster(session: Follower, name: string, options: Options): Promise<Outcome> {
   const [view, other] = (await session.api.shutdowns()).filter(({ cluster }) => cluster === name);
-  if (view === undefined) return refused(`These settings have no shutdown of ${name}. Power its nodes on by hand.`);
-  if (other !== undefined) return refused(`Several clusters are named ${name}. Use the app.`);
-  if (view.phase !== 'off') return refused(`${view.title} No shutdown of it is open in these settings.`);
+  if (view === undefined) return refuse(`These settings have no shutdown of ${name}. Power its nodes on by hand.`);
+  if (other !== undefined) return refuse(`Several clusters are named ${name}. Use the app.`);
+  if (view.phase !== 'off') return refuse(`${view.title} No shutdown of it is open in these settings.`);
   loadKeys(session.files, view.id);
   for (const host of [...view.nodes.map((node) => node.host), ...view.offlineHosts])
     await session.api.addHost(withLogin(host, options));
@@ -142,7 +133,7 @@ export async function startCluster(session: Follower, name: string, options: Opt
   const isWanted = ({ kind, nodes = [] }: Answer): boolean =>
     kind === 'force-quorum' ? nodes.every((node) => confirmOff.includes(node)) : kind === 'skip-nodes' && skipMissing;
   const given = new Set<Answer['kind']>();
-  return follow(session, view.id, async ({ answers }) => {
+  return follow(session, view.id, options, async ({ answers }) => {
     const answer = answers.find((offered) => isWanted(offered) && !given.has(offered.kind));
     if (answer === undefined) return false;
     await session.api.answerShutdown(view.id, answer.kind);
@@ -152,43 +143,49 @@ export async function startCluster(session: Follower, name: string, options: Opt
 }
 
 /** The nodes do the work, so the administrator can interrupt this command and run another. */
-const formatWayOn = (cluster: string, { confirmation, nodes }: Answer): string[] =>
+const adviseOnAnswer = (cluster: string, { confirmation, nodes }: Answer, options: Options): Instruction[] =>
   nodes === undefined
     ? []
     : [
-        `If you are sure that ${withoutFullStop(confirmation ?? '')}, run: ${quoteAll(['ringmaster', 'start', cluster, '--confirm-off', nodes.join(',')])}`,
+        {
+          text: `If you are sure that ${withoutFullStop(confirmation ?? '')}, run`,
+          commands: [formatCommand(['start', cluster, '--confirm-off', nodes.join(',')], options)],
+        },
       ];
 
-/** Reports the progress until the shutdown has ended, or `isEnough` says so. */
+/** Reports the progress until the shutdown has ended, or `isEnough` says so. A step that several nodes take gets one line. */
 async function follow(
   session: Follower,
   id: string,
+  options: Options,
   isEnough: (view: ShutdownView) => boolean | Promise<boolean>,
 ): Promise<Outcome> {
-  let told: readonly string[] = [];
+  const tell = tellOnce(progress);
   let end: Outcome | undefined;
   const hasEnded = async (): Promise<boolean> => {
     const { hosts, shutdowns = [] } = session.snapshot();
     const view = shutdowns.find((known) => known.id === id);
     if (view === undefined) throw new Error('The shutdown is no longer known.');
     const { answers, cluster, detail, isSeenOff, needsAttention, nodes, phase, title } = view;
-    const message = `${title} ${detail}`;
-    if (phase === 'halted') throw new Error(message);
-    if (phase === 'started' || phase === 'undone')
-      end = { outcome: phase === 'started' && needsAttention ? 'incomplete' : phase, message };
-    else if (await isEnough(view)) end = { outcome: isSeenOff ? 'off' : 'unknown', message };
-    if (phase === 'started' || phase === 'undone') deleteKeys(session.files, id);
+    const { instructions = [{ text: detail }] } = view;
+    const words = { message: `${title} ${detail}`, lines: [title, ...instructions.flatMap(formatInstruction)] };
+    if (phase === 'halted') end = { outcome: 'unknown', ...words };
+    else if (phase === 'started' || phase === 'undone') {
+      end = { outcome: phase === 'started' && needsAttention ? 'incomplete' : phase, ...words };
+      deleteKeys(session.files, id);
+    } else if (await isEnough(view)) end = { outcome: isSeenOff ? 'off' : 'unknown', ...words };
     if (end !== undefined) return true;
-    const lines = [
-      message,
-      ...answers.flatMap((answer) => formatWayOn(cluster, answer)),
-      ...nodes.flatMap(({ activity, name }) => (activity ? `${name}: ${activity}` : [])),
-      ...(phase === 'stopping' ? [] : hosts).flatMap((host) =>
-        NEEDS_NO_ACTION.includes(host.connection.kind) ? [] : (whyNotRead(host) ?? []),
-      ),
-    ];
-    for (const line of lines) if (!told.includes(line)) progress(line);
-    told = lines;
+    tell(title);
+    for (const instruction of [
+      ...instructions,
+      ...answers.flatMap((answer) => adviseOnAnswer(cluster, answer, options)),
+    ])
+      tell(formatInstruction(instruction).join('\n'));
+    for (const { activity } of nodes) if (activity) tell(`  ${activity}`);
+    for (const host of phase === 'stopping' ? [] : hosts) {
+      const reason = NEEDS_NO_ACTION.includes(host.connection.kind) ? null : whyNotRead(host);
+      if (reason !== null) tell(reason);
+    }
     return false;
   };
   await until(hasEnded, Infinity, 500);

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import type { Answer } from '../../agent/core/health/checks/answers.ts';
 import type { Effect } from '../../agent/core/health/forecast/effects.ts';
-import { answerText, mayStop } from '../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import { until } from '../../agent/os/wait.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import type { HostApp } from '../../electron/host/app.ts';
 import { factsOf } from '../../renderer/features/may-stop/facts-of.ts';
+import { describeStopAnswer } from '../stop-sentences.ts';
 import { FreshApp } from '../broken-states/fresh-app.ts';
 import { WHOLE, type Cut } from './cuts.ts';
 import type { Claim, Said } from './judge.ts';
@@ -92,7 +93,7 @@ async function readMayStop(
   const guests = cluster.capabilities.listGuests ? (await app.api.guests(cluster.id)).guests : null;
   const facts = factsOf({ cluster, guests, operations: [], details }, nodeId, 'off');
   const stop = mayStop(facts);
-  const shown = { source: 'may-stop', words: answerText(stop).replaceAll(/\s+/g, ' ').trim() } as const;
+  const shown = { source: 'may-stop', words: describeStopAnswer(stop).replaceAll(/\s+/g, ' ').trim() } as const;
   const warnings = stop.findings.filter(({ severity }) => severity === 'warning');
   if (stop.answer === 'no' || (isOtherStopped && warnings.some(({ id }) => id === 'drained')))
     return [{ ...shown, subject: { kind: 'all-run' }, said: 'no' }];

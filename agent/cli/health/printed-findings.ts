@@ -1,6 +1,6 @@
 /** Gives findings the fields and values that programs read from the `--json` of `pvecm status`, `doctor`, `probe` and `may-stop`. */
 import { adviceText } from '../../core/health/advice-text.ts';
-import { worstFirst, type Finding } from '../../core/health/finding.ts';
+import { inlineCommands, worstFirst, type Finding } from '../../core/health/finding.ts';
 import type { Check } from '../../core/health/checks/answers.ts';
 import type { NetworkFinding } from '../../core/health/network/rules.ts';
 import type { StopAnswer } from '../../core/may-stop/may-stop.ts';
@@ -13,7 +13,7 @@ const withEffects = (found: Finding): Finding[] => [
 /** Programs read the whole advice from `remedy.text`. */
 export const printedFinding = (found: Finding): Finding => ({
   ...found,
-  remedy: found.remedy && { ...found.remedy, text: adviceText(found) },
+  remedy: found.remedy && { ...found.remedy, ...inlineCommands(found.remedy), text: adviceText(found) },
   ...(found.effects && { effects: found.effects.map(printedFinding) }),
 });
 

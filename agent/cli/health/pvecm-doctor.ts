@@ -3,8 +3,9 @@ import type { Command } from 'commander';
 import { listed } from '../../core/conf/named-node.ts';
 import { nextStepText } from '../../core/health/advice-text.ts';
 import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/full-check/checkup.ts';
-import { NOT_LASTING, withEffects, type Finding } from '../../core/health/finding.ts';
+import { withEffects, type Finding } from '../../core/health/finding.ts';
 import { listAcknowledgements } from '../../core/health/past-events.ts';
+import { formatRemedy } from '../../core/health/presenter/remedy-lines.ts';
 import { acknowledge } from '../../node/acknowledged.ts';
 import { messageOf } from '../../core/result.ts';
 import { inLines, visibleLine } from '../../core/visible-text.ts';
@@ -47,8 +48,6 @@ async function acknowledgeEvents(context: PvecmContext): Promise<void> {
   for (const { lead } of all) complain(`Acknowledged: ${visibleLine(lead)}\n`);
 }
 
-const labelled = (label: string, text = ''): string[] => (text === '' ? [] : [`  ${label}: ${text}`]);
-
 const findingLines = ({
   effects = [],
   evidence,
@@ -61,16 +60,12 @@ const findingLines = ({
 }: Finding): string[] => [
   '',
   `${LABELS[severity]}: ${message}`,
-  ...(quote === undefined ? [] : labelled(`${quote.tool} on ${quote.node}`, quote.text)),
+  ...(quote === undefined ? [] : [`  ${quote.tool} on ${quote.node}: ${quote.text}`]),
   ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
   ...effects.map((effect) => `  Effect: ${effect.message}`),
-  ...labelled('Caution', remedy?.doNot),
-  ...labelled('Fix', remedy === null ? '' : nextStepText({ ...found, remedy })),
-  ...labelled('By hand', remedy?.byHand),
-  ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
-  ...(remedy?.confirmation === undefined ? [] : [`  Confirm this first: ${remedy.confirmation}`]),
-  ...(remedy?.steps ?? []).map(({ command, node }) => `  Run on ${node}: ${command}`),
-  ...(remedy?.isTemporary ? [`  ${NOT_LASTING}`] : []),
+  ...formatRemedy(remedy && { ...remedy, text: nextStepText({ ...found, remedy }) }, 'Fix: ').map(
+    (line) => `  ${line}`,
+  ),
   ...(fault === undefined ? [] : [`  See "${fault}" in man pvecm.`]),
 ];
 

@@ -2,7 +2,8 @@
 import type { Command } from 'commander';
 import { CEPH_SCRIPT_MS } from '../../core/ceph/script.ts';
 import { nodeNamed } from '../../core/conf/named-node.ts';
-import { answerText, mayStop } from '../../core/may-stop/may-stop.ts';
+import { answerText } from '../../core/may-stop/answer-text.ts';
+import { mayStop } from '../../core/may-stop/may-stop.ts';
 import {
   describeScene,
   forecastLoss,

@@ -77,8 +77,7 @@ function forecastSteps(facts: Facts, victim: string, hasInterruptions: boolean):
   return { steps, basis: isFenced ? [...(timeline?.basis ?? [])] : [] };
 }
 
-function listUnsound({ cluster, nodes }: Facts, checks: readonly Check[]): string[] {
-  const moving = nodes.flatMap(({ host }) => (host && valueOf(host.observation.guests)?.leaving) ?? []);
+function listUnsound({ cluster }: Facts, checks: readonly Check[]): string[] {
   return [
     ...checks.flatMap((check) => {
       const { answer, id, results } = check;
@@ -92,8 +91,19 @@ function listUnsound({ cluster, nodes }: Facts, checks: readonly Check[]): strin
     }),
     ...cluster.nodes.flatMap(({ name, state }) => (state === 'member' ? [] : `${name} is not online.`)),
     ...cluster.underWay,
-    ...moving.map((guest) => `${guest} is migrating. Wait until that has finished.`),
   ];
+}
+
+function listBusyWorkloads(facts: Facts): string[] {
+  const busy = [
+    ...facts.nodes
+      .flatMap(({ host }) => (host && valueOf(host.observation.guests)?.leaving) ?? [])
+      .map((guest) => `${guest} is migrating.`),
+    ...(findPacemaker(facts)?.workloads ?? []).flatMap(({ id, state }) =>
+      /^(starting|stopping|moving)$/.test(state) ? `${id} is ${state}.` : [],
+    ),
+  ];
+  return busy.length === 0 ? [] : [`${busy.join(' ')} Wait until that has finished.`];
 }
 
 function listVoteRisks(facts: Facts, fault: Fault, loss: Loss): string[] {
@@ -137,9 +147,7 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
   const refusals = [
     ...scene.obstacles,
     ...listUnsound(facts, checks),
-    ...(findPacemaker(facts)?.workloads ?? []).flatMap(({ id, state }) =>
-      when(/^(starting|stopping|moving)$/.test(state), `${id} is ${state}. Wait until that has finished.`),
-    ),
+    ...listBusyWorkloads(facts),
     ...listVoteRisks(facts, fault, loss),
     ...listLoggingGaps(readConf(facts), fault),
     ...effects.flatMap(({ name, reason = '', to }) =>

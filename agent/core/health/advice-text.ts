@@ -1,7 +1,7 @@
 /** The advice of a finding for a place that has only text and no buttons: a refusal, a stored health check, and `--json`. */
 import { USE_REPAIR } from '../conf/repair-advice.ts';
 import { lowerFirst } from '../typography.ts';
-import { remedyText, type Finding } from './finding.ts';
+import { inlineCommands, remedyText, type Finding } from './finding.ts';
 
 type Advised = Pick<Finding, 'fix' | 'remedy'>;
 
@@ -11,12 +11,15 @@ export const nextStepText = ({ fix, remedy }: Advised): string =>
 
 /** All sentences of the remedy, in the order in which the releases wrote them into its text. */
 export function adviceText(found: Advised): string {
-  const { byHand, doNot } = found.remedy ?? {};
-  return [doNot, nextStepText(found), byHand && `By hand: ${lowerFirst(byHand)}`].filter(Boolean).join(' ');
+  const remedy = found.remedy && inlineCommands(found.remedy);
+  const { byHand, doNot } = remedy ?? {};
+  return [doNot, nextStepText({ ...found, remedy }), byHand && `By hand: ${lowerFirst(byHand)}`]
+    .filter(Boolean)
+    .join(' ');
 }
 
 /** Also the steps, with their confirmation. */
 export function wholeAdvice(found: Advised): string {
-  const { byHand: _, doNot: __, ...rest } = found.remedy ?? {};
+  const { byHand: _, commands: __, doNot: ___, ...rest } = found.remedy ?? {};
   return remedyText({ ...rest, text: adviceText(found) });
 }

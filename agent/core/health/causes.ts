@@ -1,5 +1,5 @@
 /** Joins the findings of all sources into one list of causes, each with its effects, and the most harmful first. Pure. */
-import { CHECK_IDS, findingKey, HARMS, SEVERITIES, withEffects, type Finding } from './finding.ts';
+import { CHECK_IDS, findingKey, HARMS, inlineCommands, SEVERITIES, withEffects, type Finding } from './finding.ts';
 
 const IMPACTS = [...HARMS, 'unknown', 'off', 'advice'];
 
@@ -26,7 +26,9 @@ function listUnexplained(findings: readonly Finding[]): Finding[] {
 /** The port that is down is more use than the general advice to restore the connection, so it comes first. */
 function joinAdvice({ isDeferred, ports = [], remedy: own }: Finding, { remedy }: Finding): Finding['remedy'] {
   if (ports.length === 0 || isDeferred === true || own === null) return remedy;
-  return { ...remedy, ...own, text: `${own.text} ${remedy?.text ?? ''}`.trim() };
+  const first = inlineCommands(own);
+  const general = remedy && inlineCommands(remedy);
+  return { ...general, ...first, text: `${first.text} ${general?.text ?? ''}`.trim() };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** A finding is the result of a rule over the facts. The app and the commands have no other type for it. */
+import { withoutFullStop } from '../typography.ts';
 import type { FaultId, FindingId } from './finding-ids.ts';
 
 /** The worst first. `error`: something does not work, or must not be done now. `warning`: it works, at a risk or a cost. */
@@ -44,6 +45,8 @@ export interface Remedy {
   readonly doNot?: string;
   /** The procedure for an administrator who cannot use Repair, in whole sentences. */
   readonly byHand?: string;
+  /** The last sentence of `byHand`, or else of `text`, introduces these and says where they run. They have no placeholder. Repair never runs them. */
+  readonly commands?: readonly string[];
   readonly action?: Action;
   readonly task?: ManualTask;
   /** A shell command for the node, which is safe to run at any time. */
@@ -288,14 +291,24 @@ export const applyRules = <Facts, Found extends Finding>(rules: readonly Rule<Fa
 
 export const NOT_LASTING = 'This fix does not last across a reboot.';
 
+/** Moves `commands` into the sentence that introduces them. */
+export function inlineCommands({ commands = [], ...remedy }: Remedy): Remedy {
+  if (commands.length === 0) return remedy;
+  const quoted = commands.map((command) => `"${command}"`).join(', then ');
+  const field = remedy.byHand === undefined ? 'text' : 'byHand';
+  return { ...remedy, [field]: `${withoutFullStop(remedy[field] ?? '')}: ${quoted}.` };
+}
+
 /** The remedy with its commands, for a place that has only text. */
-export const remedyText = ({ byHand, confirmation, doNot, isTemporary, steps = [], text }: Remedy): string =>
-  [
+export function remedyText(remedy: Remedy): string {
+  const { byHand, confirmation, doNot, isTemporary, steps = [], text } = inlineCommands(remedy);
+  return [
     ...[doNot, text, byHand].flatMap((part) => part || []),
     ...(confirmation === undefined ? [] : [`Confirm this first: ${confirmation}`]),
     ...steps.map(({ command, node }) => `On ${node}, run "${command}".`),
     ...(isTemporary ? [NOT_LASTING] : []),
   ].join(' ');
+}
 
 /** The message, the tool's words and the remedy, for one line of text. */
 export const findingText = ({ message, quote, remedy }: Finding<string>): string =>

@@ -10,6 +10,7 @@ import { formatConfigMove } from './faults/orphaned-guests.ts';
 import { adviseOnReturn } from './faults/return-advice.ts';
 import {
   findingKey,
+  inlineCommands,
   isRepairable,
   listCauseSentences,
   remedyText,
@@ -113,7 +114,7 @@ function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'r
   if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
   if (!isRepairable(found)) return { reason, nextStep: remedyText(remedy) || WATCH_HEALTH };
   const repair = fix === 'steps' ? 'Repair offers the steps.' : 'Run Repair.';
-  return { reason, nextStep: [remedy.text, remedy.doNot, repair].filter(Boolean).join(' ') };
+  return { reason, nextStep: [inlineCommands(remedy).text, remedy.doNot, repair].filter(Boolean).join(' ') };
 }
 
 /** Explains why HA as a whole does nothing. Findings about quorum come first, because all else follows from them. */

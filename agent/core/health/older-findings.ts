@@ -7,7 +7,7 @@ import type { RollbackCause } from '../conf/rollback-cause.ts';
 import { capitalize, lowerFirst, withoutFullStop } from '../typography.ts';
 import { wholeAdvice } from './advice-text.ts';
 import { FAULT_IDS, type FindingId } from './finding-ids.ts';
-import { remedyText, type Finding, type Remedy } from './finding.ts';
+import { inlineCommands, remedyText, type Finding, type Remedy } from './finding.ts';
 import type { ServiceFacts } from './node/facts.ts';
 import { fault, type NodeFinding } from './node/fault.ts';
 import type { HealthProblem } from './node/reported.ts';
@@ -154,7 +154,7 @@ export function readStoredFinding({ advice, fault: stored, id, lead, remedy, ...
 
 export function toStoredFinding(found: Finding): StoredFinding {
   const { cause, detail, fault: entry, fix, id, lead, message, nodes, quote, remedy, resets, severity } = found;
-  const { byHand, doNot, ...next } = remedy ?? { text: '' };
+  const { byHand, doNot, ...next } = inlineCommands(remedy ?? { text: '' });
   return {
     id,
     severity,

@@ -20,6 +20,11 @@ function formatGuests(guests: readonly NamedGuest[]): string {
   return `${names.slice(0, MAX_NAMES).join(', ')} and ${names.length - MAX_NAMES} more`;
 }
 
+const about = (guests: readonly NamedGuest[], note: string, found: StopFinding): StopFinding => ({
+  ...found,
+  ofGuests: { names: guests.map(nameOf), note: note.trim() },
+});
+
 const counted = (guests: readonly StopGuest[]): string =>
   `${guests.length} ${guests.length === 1 ? 'guest' : 'guests'}`;
 
@@ -91,18 +96,29 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
 }
 
 const unmovableFindings = (guests: readonly StopGuest[]): StopFinding[] =>
-  guests.flatMap((one) => {
-    if (one.unmovable !== undefined) return fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`);
-    return one.unchecked === undefined
-      ? []
-      : fact(
-          'guests',
-          `The configuration of ${nameOf(one)} contains ${listed(one.unchecked)}, which may not work on another node.`,
-        );
+  guests.flatMap((guest) => {
+    const { unchecked, unmovable } = guest;
+    if (unmovable !== undefined)
+      return about(
+        [guest],
+        `Cannot be migrated. ${unmovable}`,
+        fact('guests', `${nameOf(guest)} cannot be migrated. ${unmovable}`),
+      );
+    if (unchecked === undefined) return [];
+    const contains = `contains ${listed(unchecked)}, which may not work on another node.`;
+    return about(
+      [guest],
+      `The configuration ${contains}`,
+      fact('guests', `The configuration of ${nameOf(guest)} ${contains}`),
+    );
   });
 
 const lack = (left: readonly StopGuest[]): StopFinding =>
-  fact('room', `The other nodes do not have enough memory for ${formatGuests(left)}.`);
+  about(
+    left,
+    'The other nodes do not have enough memory.',
+    fact('room', `The other nodes do not have enough memory for ${formatGuests(left)}.`),
+  );
 
 const groupByReason = (guests: readonly StopGuest[]) => Map.groupBy(guests, ({ ha }) => ha?.reason ?? '');
 
@@ -116,15 +132,24 @@ function reportReboot(
   const names = formatGuests(guests);
   const [it, stop] = guests.length === 1 ? ['it', 'stops'] : ['them', 'stop'];
   if (atReboot === 'recovers')
-    return [fact('reboot', `If a reboot takes less than about two minutes, HA starts ${names} on ${name} again.`)];
+    return [
+      about(
+        guests,
+        `Started on ${name} again after a reboot of less than about two minutes.`,
+        fact('reboot', `If a reboot takes less than about two minutes, HA starts ${names} on ${name} again.`),
+      ),
+    ];
   const sentence = `At a reboot, ${names} ${stop} until ${name} is back: with the shutdown policy "conditional", HA recovers ${it} only after a power-off.`;
   const remedy = `Put ${name} into maintenance mode first, or set the shutdown policy to "migrate".`;
-  return [
+  const found =
     ending === 'power-off'
       ? fact('reboot', sentence)
-      : costs('reboot', `${counted(guests)} ${stop} for a reboot`, sentence, remedy),
-  ];
+      : costs('reboot', `${counted(guests)} ${stop} for a reboot`, sentence, remedy);
+  return [about(guests, `Stopped during a reboot of ${name}, because the shutdown policy is "conditional".`, found)];
 }
+
+const isBound = ({ ownStorages = [], replicas = [] }: StopGuest): boolean =>
+  ownStorages.length > 0 && replicas.length === 0;
 
 function stoppingGuests(
   facts: StopFacts,
@@ -132,8 +157,6 @@ function stoppingGuests(
   name: string,
   hasQuorum: boolean,
 ): StopFinding[] {
-  const isBound = ({ ownStorages = [], replicas = [] }: StopGuest): boolean =>
-    ownStorages.length > 0 && replicas.length === 0;
   const fateOf = (guest: StopGuest): 'moves' | 'stops' | 'unknown' => {
     const fate = hasQuorum && !isBound(guest) ? guest.ha?.fate : undefined;
     return fate === 'moves' || fate === 'unknown' ? fate : 'stops';
@@ -145,49 +168,64 @@ function stoppingGuests(
   const when = atReboot === 'freezes' ? ' after a power-off' : '';
   const managed = Map.groupBy(moves, ({ ha }) => ha?.by ?? '');
   const explained = hasQuorum ? stopping.filter((guest) => guest.ha?.reason !== undefined && !isBound(guest)) : [];
-  const bound = guests.filter(isBound);
-  const it = bound.length === 1 ? 'it' : 'them';
   return [
     ...(stopping.length === 0
       ? []
       : [
-          costs(
-            'guests',
-            `${counted(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'}`,
-            `${formatGuests(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
+          about(
+            stopping,
+            `Stopped with ${name}.`,
+            costs(
+              'guests',
+              `${counted(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'}`,
+              `${formatGuests(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
+            ),
           ),
           ...[...groupByReason(explained)].map(([reason, some]) =>
-            fact('guests', `HA does not recover ${formatGuests(some)}. ${reason}`),
+            about(
+              some,
+              `Not recovered by HA. ${reason}`,
+              fact('guests', `HA does not recover ${formatGuests(some)}. ${reason}`),
+            ),
           ),
           ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
     ...[...groupByReason(unknown)].map(([reason, some]) =>
-      costs(
-        'guests',
-        `${counted(unknown)} may not restart`,
-        `It is unknown whether HA restarts ${formatGuests(some)} on another node. ${reason}`.trim(),
+      about(
+        some,
+        `A restart on another node is uncertain. ${reason}`,
+        costs(
+          'guests',
+          `${counted(unknown)} may not restart`,
+          `It is unknown whether HA restarts ${formatGuests(some)} on another node. ${reason}`.trim(),
+        ),
       ),
     ),
-    ...[...managed].map(([by, some]) => fact('guests', `${by} restarts ${formatGuests(some)} on another node${when}.`)),
-    ...reportReboot(facts, Object.values(recovered).flat(), name),
-    ...guests.flatMap((guest) =>
-      guest.replicas === undefined
-        ? []
-        : fact(
-            'disks',
-            `${nameOf(guest)} can start only on ${guest.replicas.join(' or ')}, using the data from its last replication.`,
-          ),
+    ...[...managed].map(([by, some]) =>
+      about(
+        some,
+        `Restarted by ${by} on another node${when}.`,
+        fact('guests', `${by} restarts ${formatGuests(some)} on another node${when}.`),
+      ),
     ),
-    ...(bound.length === 0
-      ? []
-      : [
-          fact(
-            'disks',
-            `Only ${name} has the disks of ${formatGuests(bound)}: no other node can start ${it} until ${name} is back.`,
-          ),
-        ]),
+    ...reportReboot(facts, Object.values(recovered).flat(), name),
+    ...reportDisks(guests, name),
   ];
+}
+
+function reportDisks(guests: readonly StopGuest[], name: string): StopFinding[] {
+  const replicated = guests.flatMap((guest) => {
+    if (guest.replicas === undefined) return [];
+    const where = `only on ${guest.replicas.join(' or ')}, using the data from`;
+    const found = fact('disks', `${nameOf(guest)} can start ${where} its last replication.`);
+    return about([guest], `Can start ${where} the last replication.`, found);
+  });
+  const bound = guests.filter(isBound);
+  if (bound.length === 0) return replicated;
+  const it = bound.length === 1 ? 'it' : 'them';
+  const sentence = `Only ${name} has the disks of ${formatGuests(bound)}: no other node can start ${it} until ${name} is back.`;
+  return [...replicated, about(bound, `Only ${name} has the disks.`, fact('disks', sentence))];
 }
 
 function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): StopFinding[] {
@@ -197,9 +235,11 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   const isKnown = rooms.some(({ free }) => free !== null);
   const them = movable.length === 1 ? 'it' : 'them';
   const which = movable.length === stopping.length ? them : formatGuests(movable);
-  if (rooms.length === 0) return [fact('room', `No other node can take ${which} now.`)];
+  if (rooms.length === 0)
+    return [about(movable, 'No other node is available now.', fact('room', `No other node can take ${which} now.`))];
   if (left.length > 0) return [lack(left)];
-  return isKnown ? [fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`)] : [];
+  const found = fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`);
+  return isKnown ? [about(movable, 'Can be migrated first.', found)] : [];
 }
 
 /** `reason` continues the sentence. */

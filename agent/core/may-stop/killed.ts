@@ -10,7 +10,7 @@ function explain(cause: KilledGuests['cause'], node: string): { readonly why: st
     case 'disarmed':
       return { why: 'HA is disarmed', fix: 'Arm HA' };
     case 'lrm-stopped':
-      return { why: 'pve-ha-lrm is not running', fix: `Run "systemctl start pve-ha-lrm" on ${node}` };
+      return { why: 'pve-ha-lrm is not running', fix: `Start pve-ha-lrm on ${node}` };
     case 'lrm-silent':
       return { why: 'pve-ha-lrm is not responding', fix: `Fix pve-ha-lrm on ${node}` };
     case 'not-taken-over':
@@ -28,14 +28,22 @@ export function reportKilledGuests(
   isWritable: boolean,
 ): StopFinding {
   const { fix, why } = explain(cause, node);
-  const [sid = ''] = sids;
   const isOne = sids.length === 1;
   const fromInside = `shut ${isOne ? 'the' : 'each'} guest down from its own operating system`;
-  const release = `run "ha-manager set ${sid} --state ignored"${isOne ? '' : ', and the same for the other guests'}. The node then shuts ${isOne ? 'it' : 'them'} down. Set the state back to "started" afterwards`;
+  const first = `${fix}, and wait until this answer changes.`;
+  const release = {
+    text: `${first} Or set ${isOne ? 'the guest' : 'the guests'} to "ignored", so that the node shuts ${isOne ? 'it' : 'them'} down, and back to "started" afterwards.`,
+    commands: sids.map((sid) => `ha-manager set ${quote(sid)} --state ignored`),
+  };
+  const start = { text: first, commands: ['systemctl start pve-ha-lrm'] };
   const remedy =
-    isWritable || cause === 'no-pmxcfs'
-      ? `${fix}, and wait until this answer changes. Or ${cause === 'no-pmxcfs' ? fromInside : release}.`
-      : `Restore quorum first, or ${fromInside}.`;
+    cause === 'no-pmxcfs'
+      ? `${first} Or ${fromInside}.`
+      : isWritable
+        ? cause === 'lrm-stopped'
+          ? start
+          : release
+        : `Restore quorum first, or ${fromInside}.`;
   return prevents(
     'killed',
     `${counted(sids.length, 'guest')} would be killed, because ${why}`,
@@ -61,7 +69,10 @@ export const reportFencing = (ids: readonly string[], node: string): StopFinding
     'killed',
     `Pacemaker may fence ${node}`,
     `The maintenance mode of ${node} has the lifetime "reboot", so it ends when the node leaves. Pacemaker does not stop ${listed(ids)} first. If its scheduler runs while ${node} is away, it fences the node.`,
-    `End the maintenance mode first: "crm_attribute --node ${quote(node)} --name maintenance --lifetime reboot --delete".`,
+    {
+      text: 'End the maintenance mode first.',
+      commands: [`crm_attribute --node ${quote(node)} --name maintenance --lifetime reboot --delete`],
+    },
   );
 
 export function reportKilledResources(ids: readonly string[], node: string): StopFinding {
@@ -71,6 +82,9 @@ export function reportKilledResources(ids: readonly string[], node: string): Sto
     'killed',
     `Pacemaker would not stop ${isOne ? listed(ids) : counted(ids.length, 'resource')} first`,
     `Pacemaker does not manage ${listed(ids)} now, so it would neither stop nor move ${them}. A shutdown or reboot of ${node} would kill whatever is still running.`,
-    `End maintenance mode or manage ${them} again. Or stop ${them} on ${node} by hand, with "crm_resource --force-stop --resource ${isOne ? listed(ids) : 'ID'}".`,
+    {
+      text: `End maintenance mode or manage ${them} again. Or stop ${them} on ${node} by hand.`,
+      commands: ids.map((id) => `crm_resource --force-stop --resource ${quote(id)}`),
+    },
   );
 }

@@ -81,7 +81,3 @@ const clusterFaults = ({ faults = [], kind }: StopFacts, name: string): StopFind
     .map(({ message, severity }) =>
       costs('cluster', severity === 'error' ? 'the cluster is at risk' : 'HA is impaired', message),
     );
-
-/** "Yes, but 2 guests stop." and a line for each finding. */
-export const answerText = ({ findings, headline }: StopAnswer): string =>
-  `${headline}.\n${findings.map((one) => `  ${findingText(one)}\n`).join('')}`;

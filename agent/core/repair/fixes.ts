@@ -1,6 +1,13 @@
 /** Adds the steps of the findings to a plan. The rule that finds a fault builds them; this file only selects and orders them. */
 import { entryOf } from '../health/faults/catalogue.ts';
-import { findingKey, isFixedByDefault, withEffects, type CheckId, type Finding } from '../health/finding.ts';
+import {
+  findingKey,
+  inlineCommands,
+  isFixedByDefault,
+  withEffects,
+  type CheckId,
+  type Finding,
+} from '../health/finding.ts';
 import { withoutFullStop } from '../typography.ts';
 import type { ClusterEvidence, HostLogin } from './evidence.ts';
 import type { CauseKind, RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
@@ -74,7 +81,8 @@ export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
     title: withoutFullStop(message),
     details: evidence.map(({ node, text }) => `${node}: ${text}`),
     // A warning holds also when Repair runs the steps.
-    advice: [remedy?.doNot, isSelected !== true && remedy?.text].filter(Boolean).join(' ') || null,
+    advice:
+      [remedy?.doNot, isSelected !== true && remedy && inlineCommands(remedy).text].filter(Boolean).join(' ') || null,
     commands: isSelected === true ? [] : stepsOf(finding).map(({ command, node }) => ({ where: node, command })),
     finding,
     ...(isSelected !== undefined && { isSelected }),

@@ -1,5 +1,5 @@
 /** Turns the findings of may-stop's gates into the steps of a run. Pure. */
-import { findingText } from '../health/finding.ts';
+import { findingText, remedyText } from '../health/finding.ts';
 import type { GateFinding } from '../may-stop/gates/gate.ts';
 import { compareCeph } from './comparison.ts';
 import { guestName, type SeenGuest } from './facts.ts';
@@ -19,7 +19,7 @@ function waitFor(moment: TurnFacts, found: readonly GateFinding[]): Step | null 
   const { ends, id, isQuiet, key, message, progress } = first;
   if (ends === 'itself' && isQuiet === true) return waitForWork(moment, message, progress);
   const same = found.filter((one) => one === first || (key !== undefined && one.key !== undefined && one.id === id));
-  const remedies = new Set(same.flatMap(({ remedy }) => remedy?.text ?? []));
+  const remedies = new Set(same.flatMap(({ remedy }) => (remedy === null ? [] : remedyText(remedy))));
   const reason = [...same.map((one) => one.message), ...remedies].join(' ');
   const faults = same.flatMap((one) => one.key ?? []);
   const choice = { faults, choices: faults.length === 0 ? [] : (['accept'] as const) };

@@ -198,10 +198,7 @@ function describeStatus(assessed: AssessedCluster | null, findings: readonly Fin
   const { headline, label } = cluster.health;
   return [
     section(`Status: ${visibleLine(label)}`, [headline, ...formatChecks(cluster)]),
-    section(
-      'Findings',
-      formatProblems(cluster).map((lines) => lines.join(' ')),
-    ),
+    section('Findings', formatProblems(cluster).flat()),
   ].join('\n');
 }
 

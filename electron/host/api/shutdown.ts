@@ -1,4 +1,5 @@
 /** The shutdown of a whole cluster, and its start. */
+import type { Instruction } from '../../../agent/core/health/presenter/remedy-lines.ts';
 import type { HostAddress } from './hosts.ts';
 import type { ProcedurePlan } from './membership.ts';
 
@@ -33,6 +34,8 @@ export interface ShutdownView {
   readonly title: string;
   /** Sentences on what the nodes wait for, or what has failed. */
   readonly detail: string;
+  /** It replaces `detail` in a terminal, where each failure and each command has its own line. */
+  readonly instructions?: readonly Instruction[];
   /** The administrator has to decide something, or a step has failed. */
   readonly needsAttention: boolean;
   /** The answers that apply now, with the texts of their buttons. */

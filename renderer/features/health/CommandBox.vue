@@ -2,11 +2,11 @@
 import CopyButton from '../../shared/ui/CopyButton.vue';
 
 /** One command with a button that copies it. A line never breaks inside an option such as --force. */
-defineProps<{ command: string; label: string }>();
+defineProps<{ command: string; label?: string }>();
 </script>
 
 <template>
-  <p class="label muted small-text">{{ label }}</p>
+  <p v-if="label !== undefined" class="label muted small-text">{{ label }}</p>
   <p class="command row-1 small-text">
     <code class="mono breaks fills"
       ><template v-for="(word, index) in command.split(' ')" :key="index"
@@ -23,7 +23,7 @@ defineProps<{ command: string; label: string }>();
 }
 
 .command {
-  margin-top: 2px;
+  margin-top: var(--gap-1);
   padding-left: var(--gap-2);
   border: 1px solid var(--line);
   border-radius: var(--radius-2);

@@ -1,7 +1,7 @@
 <script setup lang="ts" generic="Found extends Finding<string>">
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
-import { listEffects, type Finding } from '../../../agent/core/health/finding.ts';
+import { inlineCommands, listEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { SEVERITY_WORDS } from '../../shared/words/health-words.ts';
 import ManualLink from './ManualLink.vue';
 import ToolQuote from './ToolQuote.vue';
@@ -25,13 +25,13 @@ const {
 const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info: ofChecks ? CircleCheck : Info }));
 
 /** Findings that share a manual procedure show it once. */
-const remedies = computed(() =>
-  findings.map(({ remedy }, index) => ({
+const remedies = computed(() => {
+  const all = findings.map(({ remedy }) => remedy && inlineCommands(remedy));
+  return all.map((remedy, index) => ({
     advice: `${remedy?.text ?? ''} ${remedy?.doNot ?? ''}`.trim(),
-    manualSteps:
-      findings.findIndex((other) => other.remedy?.byHand === remedy?.byHand) === index ? remedy?.byHand : null,
-  })),
-);
+    manualSteps: all.findIndex((other) => other?.byHand === remedy?.byHand) === index ? remedy?.byHand : null,
+  }));
+});
 
 const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
 </script>

@@ -5,6 +5,7 @@ import { listNotes } from '../../../agent/core/repair/diagnosis.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { offerRepair } from '../../shared/stores/repair-offer.ts';
 import { momentWords } from '../../shared/words/time.ts';
+import CommandBox from './CommandBox.vue';
 import ManualLink from './ManualLink.vue';
 import RemedyButtons from './RemedyButtons.vue';
 import ToolQuote from './ToolQuote.vue';
@@ -19,6 +20,8 @@ const remedy = computed(() => {
     ? { advice: `${text} ${byHand}`.trim(), doNot, manualSteps: '' }
     : { advice: text, doNot, manualSteps: byHand };
 });
+/** They follow the sentence that introduces them. */
+const commands = computed(() => problem.finding.remedy?.commands ?? []);
 /** Repair runs these, so their commands are folded. */
 const steps = computed(() =>
   problem.finding.fix === 'steps' ? [...new Set(problem.finding.remedy?.steps?.map(({ title }) => title))] : [],
@@ -53,6 +56,7 @@ const label = computed(() =>
     <div v-if="hasAction">
       <h3>Action</h3>
       <p v-if="remedy.advice !== ''">{{ remedy.advice }}</p>
+      <CommandBox v-for="command in remedy.manualSteps === '' ? commands : []" :key="command" :command="command" />
       <p v-if="steps.length > (remedy.advice === '' ? 0 : 1)" class="steps muted small-text">
         Steps: {{ steps.join('; ') }}.
       </p>
@@ -66,6 +70,7 @@ const label = computed(() =>
       <details v-if="remedy.manualSteps !== ''" data-testid="manual-steps">
         <summary>Manual steps</summary>
         <p>{{ remedy.manualSteps }}</p>
+        <CommandBox v-for="command in commands" :key="command" :command="command" />
       </details>
       <details v-if="problem.finding.evidence.length > 0">
         <summary>Evidence</summary>

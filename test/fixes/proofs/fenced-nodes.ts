@@ -37,7 +37,7 @@ export const FENCING_INEFFECTIVE: Proof<PcsRig> = {
   async byHand(rig, { remedy }) {
     assert.doesNotMatch(JSON.stringify(viewOf(rig).findings), /was fenced/);
     rig.cluster.power.isIneffective = false;
-    await run(rig, /"(.*)" on another node/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text));
+    await run(rig, remedy?.commands?.[0] ?? assert.fail(remedy?.text));
     await rig.cluster.power.waitForBoots();
   },
   verify: async (rig) => void (await rig.cluster.nodes[2].run(`test ! -e ${BEFORE_BOOT}`)),

@@ -68,7 +68,7 @@ export const FAILING_MIGRATION: PveProof = {
   async byHand(rig, { remedy }) {
     assert.notEqual(rig.on.cluster.health.label, 'Healthy');
     assert.match(remedy?.text ?? '', /Create the bridge vmbr7 on hp[13]/);
-    await rig.run('hp1', /run "(ha-manager .*)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text));
+    await rig.run('hp1', remedy?.commands?.[0] ?? assert.fail(remedy?.text));
   },
   async verify(rig) {
     await rig.assertHaStatus(/^service vm:102 \(hp2, started\)/m);

@@ -205,8 +205,7 @@ export const MISSING_CONFIGURATION: PveProof = {
   provoke: async (rig) =>
     void (await rig.run('hp1', String.raw`printf '\nvm: 999\n\tstate started\n' >> /etc/pve/ha/resources.cfg`)),
   proves: 'fix',
-  byHand: async (rig, { remedy }) =>
-    void (await rig.run('hp1', /"(ha-manager .*)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text))),
+  byHand: async (rig, { remedy }) => void (await rig.run('hp1', remedy?.commands?.[0] ?? assert.fail(remedy?.text))),
   verify: async (rig) =>
     assert.doesNotMatch(await rig.run('hp1', 'cat /etc/pve/ha/resources.cfg; ha-manager status'), /999/),
 };

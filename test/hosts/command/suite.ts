@@ -185,7 +185,7 @@ export function describeCommand(type: keyof typeof CLUSTERS): void {
         const starting = start('start', 'lab', '--skip-missing');
         assert.ok(await until(() => starting.output.stderr !== '', 150_000, 200));
         await Promise.all([hp1.start(), hp2.start()]);
-        assert.match((await expectExit(1, starting.ended)).stderr, /lab has started\. hp3 has not reported/);
+        assert.match((await expectExit(1, starting.ended)).stderr, /lab has started\.\nhp3 has not reported/);
         await hp3.start();
         const isWhole = async (): Promise<boolean> => (await run('check', first)).code === 0;
         assert.ok(await until(isWhole, 90_000, 1000));

@@ -223,7 +223,7 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           const args = ['drill', rig.nodes[0]?.address ?? '', '--timeout', '150'];
           try {
             const unconfirmed = await user.run(...args, '--isolate', (await findVictim()).name, '--yes');
-            assert.match(unconfirmed.stderr, /Nothing was changed\..*--confirm/, unconfirmed.all);
+            assert.match(unconfirmed.stderr, /Nothing was changed\..*--confirm/s, unconfirmed.all);
             assert.equal(unconfirmed.code, 2);
             const running = user.start(...args, '--link', '1', '--yes', '--json');
             const hasBlock = async (): Promise<boolean> => running.child.exitCode !== null || hasLinkDown();

@@ -1,9 +1,10 @@
 /** What the app says about a shutdown and about the workloads, as its page computes it. */
 import assert from 'node:assert/strict';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import type { Host } from '../lab/host.ts';
 
 const WAIT_MS = 120_000;
@@ -29,7 +30,7 @@ export const waitForStopAnswer = (app: HostApp, { number }: Host, pattern: RegEx
     const details = await app.api.askBeforeStop(id, number).catch(() => null);
     const listed = capabilities.listGuests ? await app.api.guests(id).catch(() => null) : null;
     const known = { cluster: clusterOf(app), guests: listed?.guests ?? null, operations: [], details };
-    return answerText(mayStop(factsOf(known, number, 'off')));
+    return describeStopAnswer(mayStop(factsOf(known, number, 'off')));
   }, pattern);
 
 /** The text is the answer of the check, and the message of each of its results. */

@@ -57,7 +57,7 @@ describe('a reboot of a Proxmox VE node with an HA guest', { skip: whyNoHosts() 
 
   test('shuts the guest down after the advised command, while HA stays disarmed', async () => {
     const answer = await waitForStopAnswer(on.app, second, /^No: /);
-    await second.run(/run "(ha-manager set .*? ignored)"/.exec(answer)?.[1] ?? assert.fail(answer));
+    await second.run(/"(ha-manager set .*? ignored)"/.exec(answer)?.[1] ?? assert.fail(answer));
     await waitForStopAnswer(on.app, second, YES);
     assert.equal(await rebootKills(second), false);
     await second.run(`ha-manager set vm:${guestOf(second)} --state started`);
@@ -80,7 +80,7 @@ describe('a reboot of a Proxmox VE node with an HA guest', { skip: whyNoHosts() 
   test('is not called safe while pve-ha-lrm is stopped, and is safe as soon as the app says so', async () => {
     await second.run('systemctl stop pve-ha-lrm');
     const answer = await waitForStopAnswer(on.app, second, /^No: .* because pve-ha-lrm is not running\./);
-    await second.run(/Run "(.*?)"/.exec(answer)?.[1] ?? assert.fail(answer));
+    await second.run(/"(systemctl .*?)"/.exec(answer)?.[1] ?? assert.fail(answer));
     await waitForStopAnswer(on.app, second, YES);
     assert.equal(await rebootKills(second), false);
     assert.deepEqual([findDoubleStarts(await pve.lab.readRuns()), pve.resets], [[], []]);

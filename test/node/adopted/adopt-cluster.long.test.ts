@@ -268,7 +268,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
       30_000,
       () => on.cluster.findings.find(({ id, nodes }) => id === 'stopped' && nodes.join() === 'db3') ?? null,
     );
-    assert.match(found.remedy?.byHand ?? '', /corosync start/);
+    assert.match(found.remedy?.commands?.[0] ?? '', /corosync start/);
     // The app reads the hosts one by one, so the votes may still come from an earlier reading of another host.
     await until('two votes', 20_000, () => on.cluster.quorum.totalVotes === 2);
     await hosts.run('db3', 'service corosync start');

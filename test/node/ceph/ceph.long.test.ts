@@ -8,11 +8,12 @@ import { cephDaemonsUp } from '../../../agent/core/ceph/daemons.ts';
 import { cephIsBack, cephMayStop } from '../../../agent/core/ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../../../agent/core/ceph/noout.ts';
 import type { Checkup } from '../../../agent/core/health/full-check/checkup.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { unpackCeph } from '../../../build/test-run/prepare.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { labPaths, readState } from '../../../electron/lab/state.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { NOOUT, toRig } from '../../fixes/proofs/ceph.ts';
 import { askDoctor, provePrinted } from '../../fixes/prove-printed.ts';
 import { LabCeph } from './lab-ceph.ts';
@@ -81,7 +82,14 @@ chmod +x /root/hook`,
     await opens('pve1');
     assert.doesNotMatch(lab.run('pve1', 'ceph health'), /HEALTH_OK/);
     // The unpacked Ceph lacks the Python libraries of its manager's modules.
-    assert.equal(await says('pve1', 'pve2', /^No: Ceph reports an error\.\n.*HEALTH_ERR.*mute MGR_MODULE_ERROR/), 1);
+    assert.equal(
+      await says(
+        'pve1',
+        'pve2',
+        /^No: Ceph reports an error\.\n.*HEALTH_ERR.*\n.*\n +ceph health mute MGR_MODULE_ERROR\n/,
+      ),
+      1,
+    );
     lab.run('pve1', 'ceph health mute MGR_MODULE_ERROR --sticky');
     assert.equal(await says('pve1', 'pve2', /^Yes\.\n[^]*Ceph can run without osd\.1, mon\.pve2 and mds\.pve2\./), 0);
   });
@@ -176,7 +184,7 @@ chmod +x /root/hook`,
         return hosts.every(({ agent }) => agent.kind === 'running') && (clusters[0] ?? false);
       });
       const details = await app.api.askBeforeStop(cluster.id, nodeId);
-      return answerText(mayStop(factsOf({ cluster, guests: [], operations: [], details }, nodeId, 'off')));
+      return describeStopAnswer(mayStop(factsOf({ cluster, guests: [], operations: [], details }, nodeId, 'off')));
     } finally {
       app.close();
       rmSync(settings, { recursive: true });

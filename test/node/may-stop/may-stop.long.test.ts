@@ -27,7 +27,7 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
     assert.equal(
       lab.run('pve1', 'pvecm may-stop pve2'),
       `Yes.
-  Only pve2 has the disks of web (101): no other node can start it until pve2 is back.
+  web (101): Only pve2 has the disks.
   Without pve2, the other nodes keep quorum: 2 of 3 votes, 2 needed.
   Until pve2 is back, the cluster cannot tolerate another node failure.
 `,

@@ -247,7 +247,7 @@ describe('a gate', () => {
     world.add(101, 'pve1', { state: 'off' });
     for (const vmid of [102, 103]) world.add(vmid, 'pve1');
     lock(101);
-    assert.match(planText(await planOf(world, FIRST)), /"qm unlock 101" on pve1\.\n.*--accept lock:101/);
+    assert.match(planText(await planOf(world, FIRST)), /on pve1: "qm unlock 101"\.\n.*--accept lock:101/);
     const sim = await SimulatedRun.begin(world, {
       ...FIRST,
       holds: true,

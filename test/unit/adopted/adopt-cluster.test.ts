@@ -250,7 +250,7 @@ describe('a node of Proxmox VE', () => {
     });
     const [first] = view.findings;
     assert.deepEqual([first?.id, first?.nodes, first?.severity], ['no-tree', ['db1'], 'error']);
-    assert.match(first?.remedy?.byHand ?? '', /systemctl start pve-cluster/);
+    assert.equal(first?.remedy?.commands?.at(-1), 'systemctl start pve-cluster');
   });
   test('whose own file lags behind the tree’s is named', () => {
     const own = { ...PVE, 'tree-conf': said(setConfigVersion(conf, 5)) };

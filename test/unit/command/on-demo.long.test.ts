@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { removeKey, setValue } from '../../../agent/core/conf/index.ts';
-import { applyPlan, whyNotConfirmed } from '../../../electron/command/apply.ts';
+import { applyPlan, listUnconfirmed } from '../../../electron/command/apply.ts';
 import { askMayStop } from '../../../electron/command/may-stop.ts';
 import { reviewFile } from '../../../electron/command/plan.ts';
 import { buildReport } from '../../../electron/command/report.ts';
@@ -30,6 +30,9 @@ const subject = (isComplete = true) => ({
   gaps: ['A gap.'],
   isComplete,
 });
+
+const whyNotConfirmed = (...given: Parameters<typeof listUnconfirmed>): string | null =>
+  listUnconfirmed(...given).join(' ') || null;
 
 async function plan(text: string): Promise<ConfPlan> {
   const { change, message } = await reviewFile(client, cluster().id, text);

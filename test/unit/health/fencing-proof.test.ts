@@ -139,7 +139,7 @@ describe('on Pacemaker, which reports a fencing of db2 an hour ago', () => {
       /on db2: the node was fenced at .*, and has booted with the service disabled/,
     );
     assert.match(tell(cluster), /db3 carried out the fencing\. db2 booted at [^.]*\.\n/);
-    assert.match(tell(cluster), /Action: Run "systemctl start corosync pacemaker"/);
+    assert.match(tell(cluster), /^Action: .*:\n +systemctl start corosync pacemaker$/m);
     const reboot = listCheckRows(see(booted(3590)), [], null).find(({ id }) => id === 'reboot');
     assert.match(`${reboot?.status}: ${reboot?.summary}`, /^Off: The cluster services are disabled at boot/);
   });

@@ -32,7 +32,7 @@ const forceEngine = (engine: EngineStatus): EngineStatus => ({
 
 const listActions = (view: ClusterState): string[] =>
   listProblems(withCapabilities(view)).flatMap(({ finding: { remedy } }) =>
-    remedy ? `${remedy.text} ${remedy.byHand ?? ''}`.trim() : [],
+    remedy ? [remedy.text, remedy.byHand ?? [], remedy.commands ?? []].flat().join(' ').trim() : [],
   );
 
 for (const type of ['pcs', 'proxmox'] as const)

@@ -79,7 +79,7 @@ test('an effect names the workloads, or the tolerance that is lost', () => {
 test('the action for a stopped Corosync unmasks it where that is needed', () => {
   const { findings } = findBrokenView('pcs', 'masked');
   const { remedy } = findings.find(({ fault }) => fault === 'stopped') ?? assert.fail();
-  assert.match(remedy?.byHand ?? '', /"systemctl unmask (--runtime )?corosync".*then run "systemctl start corosync/);
+  assert.match(remedy?.commands?.join('; ') ?? '', /^systemctl unmask (--runtime )?corosync; systemctl start corosync/);
 });
 
 test('resources that an unfenced node still runs are not called down', () => {

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { predictService } from '../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
-import { withEffects, type Finding } from '../../../agent/core/health/finding.ts';
+import { remedyText, withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import { describeScene, forecastLoss } from '../../../agent/core/health/forecast/forecast.ts';
 import { forecastMembership, shutdownOf, type Loss } from '../../../agent/core/health/forecast/membership.ts';
 import {
@@ -107,7 +107,7 @@ net0: bridge=vmbr0\nmemory: 16384\ncores: 8\nserial0: socket\n[old]\nnet0: bridg
     ] as const) {
       assert.equal(predict(scene), `stops: HA would assign it to db2 or db3, where ${reason}, so it would not start.`);
       assert.deepEqual(outline(scene), ['no-recovery']);
-      assert.match(listFaults(scene)[0]?.remedy?.text ?? '', advice);
+      assert.match(remedyText(listFaults(scene)[0]?.remedy ?? assert.fail()), advice);
     }
   });
 

@@ -210,7 +210,7 @@ describe('HA', () => {
   test('cannot start or recover a guest without a configuration', () => {
     const lost = { 'guest-owners': '{}' };
     const never = see(() => ({ ...lost, guests: '', 'ha-manager': manager({ state: 'request_start', node: null }) }));
-    assert.match(find(never, 'guest-down').remedy?.text ?? '', /"ha-manager remove vm:100"/);
+    assert.deepEqual(find(never, 'guest-down').remedy?.commands, ['ha-manager remove vm:100']);
     assert.match(
       find(
         see(() => lost),

@@ -205,9 +205,9 @@ test('nodes that are down for the same reason share one finding, whose manual st
 
 test('a node that was off during an apply gets the file by the tool of its cluster', () => {
   for (const [type, step] of [
-    ['pcs', /run "pcs cluster sync" on db1, and then restart Corosync and Pacemaker on db3/],
-    ['crm', /run "crm corosync push db3" on db1/],
-    ['corosync', /copy \/etc\/corosync\/corosync.conf from db1 to db3, and then restart Corosync on db3/],
+    ['pcs', /to db3, and then restart Corosync and Pacemaker there\. On db1, .*: "pcs cluster sync"/],
+    ['crm', /On db1, .*: "crm corosync push db3"/],
+    ['corosync', /copy \/etc\/corosync\/corosync.conf from db1 to db3, and then restart Corosync there/],
   ] as const)
     for (const id of ['drift', 'stopped']) {
       const advice = findAdvice(type, 'off during an apply', id);

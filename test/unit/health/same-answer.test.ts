@@ -5,7 +5,7 @@ import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
 import { finding, type Finding } from '../../../agent/core/health/finding.ts';
 import { keepCheckup } from '../../../agent/inspect/full-check/last-checkup.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { measuredByPmxcfs } from '../../../agent/core/may-stop/measured.ts';
 import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { beginRollout } from '../../../agent/rollout/store.ts';
@@ -13,6 +13,7 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { composeReport } from '../../../agent/rpc/report.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { examined, inventedCheckup } from '../../e2e/invented-checkup.ts';
 import { withCapabilities } from '../../e2e/invented-clusters.ts';
 import { memoryNode } from '../members/memory-node.ts';
@@ -88,7 +89,7 @@ async function answers({
   const cluster = examined(view, inventedCheckup(view, news));
   const details = { ...measuredByPmxcfs(rrd), pacemaker: null, ownStorages: {} };
   const ofApp = factsOf({ cluster, guests: [], operations: [], details }, 2, 'off');
-  return [answerText(mayStop(ofCommand)), answerText(mayStop(ofApp))];
+  return [describeStopAnswer(mayStop(ofCommand)), describeStopAnswer(mayStop(ofApp))];
 }
 
 const CASES: readonly (readonly [what: string, scene: Scene, says: RegExp])[] = [

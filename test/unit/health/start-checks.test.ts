@@ -7,8 +7,9 @@ import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { evaluateFix } from '../../../agent/core/health/fix-outcome.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { readStartChecks } from '../../../agent/core/read-host/observation/start-checks.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from './invented-pacemaker.ts';
 import { answerOf } from './pacemaker-answers.ts';
@@ -57,7 +58,7 @@ function forecast({ after = VIP, agent = 'ocf:heartbeat:nginx', home = PASSED, s
     fate: isUntested ? 'untested' : fate,
     reason,
     check: answerOf(assessment, 'recovery', 'www').split(':')[0],
-    stop: answerText(mayStop(stopFacts({ cluster: scene.cluster, guests: [], details }, 1, 'off'))),
+    stop: describeStopAnswer(mayStop(stopFacts({ cluster: scene.cluster, guests: [], details }, 1, 'off'))),
   };
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatProblems } from '../../../agent/core/health/presenter/plain-text.ts';
 import { storeFinding, type StoreFault } from '../../../agent/core/health/node/store-fault.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { StoreWatch } from '../../../agent/pmxcfs/store-watch.ts';
 import { afterFailures } from '../../../agent/core/quorum/failures.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
@@ -13,6 +13,7 @@ import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/features/topology/outcome.ts';
 import { quorumWords, readOnlyWords } from '../../../renderer/shared/words/cluster-words.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { inventedReport, withCapabilities } from '../../e2e/invented-clusters.ts';
 
 const FULL: StoreFault = { nodeId: 3, name: 'pve3', cause: 'its disk is full', step: 'free up space on that disk' };
@@ -80,7 +81,7 @@ for (const [nodes, fault, survives] of [
       for (const id of [1, 2, 3]) {
         const isSafe = id === 3 || survives > 0;
         assert.equal(outcomeOf(cluster, { ...NO_FAILURE, nodeIds: [id] }).quorate, isSafe, `What if ${id}`);
-        assert.equal(stop(cluster, id).answer, isSafe ? 'yes' : 'no', answerText(stop(cluster, id)));
+        assert.equal(stop(cluster, id).answer, isSafe ? 'yes' : 'no', describeStopAnswer(stop(cluster, id)));
       }
     });
 
@@ -91,7 +92,7 @@ test('when writes fail because of it, nothing blames the quorum', () => {
     cluster.health.headline,
     cluster.summary,
     readOnlyWords(cluster) ?? '',
-    answerText(stop(cluster, 1)),
+    describeStopAnswer(stop(cluster, 1)),
   ]) {
     assert.match(
       text,

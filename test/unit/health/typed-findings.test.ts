@@ -7,6 +7,7 @@ import { CATALOGUE, entryOf } from '../../../agent/core/health/faults/catalogue.
 import type { Fault } from '../../../agent/core/health/faults/fault.ts';
 import { finding, isRepairable, remedyText, withEffects, type Finding } from '../../../agent/core/health/finding.ts';
 import type { FaultId } from '../../../agent/core/health/finding-ids.ts';
+import { withoutFullStop } from '../../../agent/core/typography.ts';
 import { listProofs } from '../../fixes/coverage.ts';
 import { listRecordedFindings } from './recorded-findings.ts';
 
@@ -101,8 +102,8 @@ describe('the commands', () => {
     assert.ok(FINDINGS.some(({ remedy }) => remedy?.doNot !== undefined && remedy.byHand !== undefined));
     for (const [{ fix, remedy }, json] of printed) {
       const text = json?.remedy?.text.toLowerCase() ?? '';
-      for (const part of [remedy?.text, remedy?.doNot, remedy?.byHand])
-        assert.ok(text.includes(part?.toLowerCase() ?? ''), part);
+      for (const part of [remedy?.text, remedy?.doNot, remedy?.byHand, ...(remedy?.commands ?? [])])
+        assert.ok(text.includes(withoutFullStop(part ?? '').toLowerCase()), part);
       if (remedy !== null && fix === 'repair') assert.match(text, /start repair from the health panel/);
     }
     for (const { remedy } of printed.flatMap(([, json]) => (json ? withEffects(json) : [])))

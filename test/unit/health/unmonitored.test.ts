@@ -8,9 +8,10 @@ import { findMissingWorkloads } from '../../../agent/core/health/missing-workloa
 import { known, valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeServices } from '../../../agent/core/health/topology/services.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { listWithoutMonitor } from '../../../agent/core/pacemaker/switches.ts';
 import { readXml } from '../../../agent/core/pacemaker/xml.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from './invented-pacemaker.ts';
 import { answerOf, assessAnswers } from './pacemaker-answers.ts';
@@ -51,7 +52,7 @@ for (const [name, answers, unknown] of CASES)
       drawn.flatMap(({ doubt, id }) => (doubt ? id : [])),
       unknown,
     );
-    const stop = answerText(
+    const stop = describeStopAnswer(
       mayStop(stopFacts({ cluster: assessment.facts.cluster, verdict, guests: [], details: null }, 3, 'off')),
     );
     assert.equal(/Not checked: whether (.*) (?:is|are) running/.exec(stop)?.[1] ?? '', unknown.join(' and '));

@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { stopFacts, type Known } from '../../../agent/core/may-stop/collect.ts';
 import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { readEffects, shutdownOfNode } from '../health/simulated-loss.ts';
 import { ok } from '../../../agent/core/result.ts';
 import { clusterObstacles } from '../../../agent/core/rolling/gates.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { NAMES, partition, said } from '../adopted/recorded-cluster.ts';
 import { assessAnswers } from '../health/pacemaker-answers.ts';
 import { assess, haFiles, manager, on, read, see, type Scene } from '../health/proxmox-scenes.ts';
@@ -28,7 +29,9 @@ function ask(
   { facts, health }: ClusterState,
   { nodeId = 1, kind = 'off' as StopKind, guests = [WEB] as Known['guests'] } = {},
 ) {
-  return answerText(mayStop(stopFacts({ cluster: facts, verdict: health, guests, details: null }, nodeId, kind)));
+  return describeStopAnswer(
+    mayStop(stopFacts({ cluster: facts, verdict: health, guests, details: null }, nodeId, kind)),
+  );
 }
 
 const disarmed = (mode: string, state = 'freeze') => ({
@@ -141,7 +144,7 @@ describe('on Pacemaker a shutdown', () => {
       guests: [],
       details: { pacemaker, free: {}, ownStorages: {} },
     };
-    return answerText(mayStop(stopFacts(known, nodeId, 'off')));
+    return describeStopAnswer(mayStop(stopFacts(known, nodeId, 'off')));
   }
 
   test('is refused in maintenance mode, also where the simulation moves the resources', () => {

@@ -4,9 +4,10 @@ import { describe, test } from 'node:test';
 import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
 import type { NodeFacts } from '../../../agent/core/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
 import { readFailureSimulation } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 
 const GIB = 1024 ** 3;
 
@@ -62,7 +63,7 @@ const guest = (vmid: number, more: Partial<StopGuest> = {}): StopGuest => ({
   ...more,
 });
 
-const said = (facts: StopFacts): string => answerText(mayStop(facts));
+const said = (facts: StopFacts): string => describeStopAnswer(mayStop(facts));
 
 describe('may a node stop', () => {
   const cases: readonly (readonly [what: string, given: Case, says: string])[] = [
@@ -325,7 +326,7 @@ describe('nodes that stop together', () => {
     nodes: facts.nodes.map((node) => (node.nodeId === 2 ? { ...node, inStandby: true, ...more } : node)),
   });
   const together = (nodes: number): string =>
-    answerText(
+    describeStopAnswer(
       mayStop(
         factsOf({ nodes, more: { alongWith: [2], guests: [guest(101)] } }),
         factsOf({ nodes, more: { nodeId: 2, alongWith: [1] } }),

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import type { StopEnding } from '../../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { predictReboot } from '../../../electron/host/drivers/proxmox/may-stop.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { see } from '../health/proxmox-scenes.ts';
 
 const WEB = {
@@ -22,7 +23,7 @@ function ask(policy: string | undefined, ending: StopEnding, isInMaintenance = f
   const recovery = { name: 'vm:100', fate: 'moves', to: ['db2'] } as const;
   const limits = { 100: { unmovable: null, barred: [], recovery } };
   const details = { pacemaker: null, free: {}, ownStorages: {}, limits, ...predictReboot(policy, isInMaintenance) };
-  return answerText(
+  return describeStopAnswer(
     mayStop({ ...stopFacts({ cluster: see(() => ({})).facts, guests: [WEB], details }, 1, 'off'), ending }),
   );
 }

@@ -7,7 +7,8 @@ import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 import { ownStorages } from '../../../agent/core/guests/storages/own-storages.ts';
 import { publishGuests, runningSince } from '../../../agent/guests/reports/published-guests.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const GIB = 1024 ** 3;
@@ -46,7 +47,7 @@ test('the answer follows from the files of the tree', async () => {
     const tree = await node.ports.tree.status();
     const state = { status, tree: tree && { ...tree, synced: true }, trouble: null, unusedDatabase: null };
     const wanted = status.members.find(({ name }) => name === 'pve2') ?? assert.fail('there is no pve2');
-    return answerText(
+    return describeStopAnswer(
       mayStop(
         ...(await readStopFacts(node.ports, { ...state, findings: [], guestsWaiting: null, waysOut: [] }, [wanted])),
       ),

@@ -9,8 +9,9 @@ import { test } from 'node:test';
 import { tryLock } from '../../../agent/guests/gate/process-lock.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { askWork } from '../../../agent/core/may-stop/gates/list.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { CephNode, osdDump, quorumStatus } from '../ceph/ceph-node.ts';
 
 interface Case {
@@ -50,7 +51,7 @@ async function said(nodes: readonly (CephNode | null)[], more: Case = {}): Promi
   } as const;
   const details = { pacemaker: null, free: {}, ownStorages: {}, work: await askWork(members, 'pve1', { isProxmox }) };
   const answer = mayStop(stopFacts({ cluster, guests: [{ ...guest, lock }], details }, 1, kind));
-  return answerText({
+  return describeStopAnswer({
     ...answer,
     findings: answer.findings.filter(({ id }) => !['quorum', 'nodes', 'away'].includes(id)),
   });
@@ -166,7 +167,7 @@ test('a failed replication names its job, its reason and the command that repeat
   };
   assert.equal(
     await jobs(''),
-    'Yes, but a replica is out of date.\n  The replica of guest 200 on pve1 is out of date, because the job 200-3 has failed: ssh failed: exit code 255. Run "pvesr schedule-now 200-3" on pve2.\n',
+    'Yes, but a replica is out of date.\n  The replica of guest 200 on pve1 is out of date, because the job 200-3 has failed: ssh failed: exit code 255. Repeat the replication on pve2: "pvesr schedule-now 200-3".\n',
   );
   assert.equal(await jobs('\tdisable 1\n'), 'Yes.\n');
 });
@@ -176,7 +177,7 @@ test('a lock is stale unless a living task works on its guest', async (context) 
   node.write('etc/pve/nodes/pve1/qemu-server/102.conf', 'lock: suspended\n');
   const answer = (tasks: string): Promise<string> => said([node.write(ACTIVE, tasks), null, null], PROXMOX);
   const stale =
-    /^Yes, but a guest has a stale lock\.\n.*"snapshot-delete" lock on web \(101\).*"qm unlock 101" on pve1\.\n$/;
+    /^Yes, but a guest has a stale lock\.\n.*"snapshot-delete" lock on web \(101\).*on pve1: "qm unlock 101"\.\n$/;
   assert.match(await answer(`${task('qmdelsnapshot', '101', 1)} 0\n${task('vncproxy', '101')} 0\n`), stale);
   assert.equal(await answer(`${task('qmdelsnapshot', '101')} 0\n`), 'Yes.\n');
 });

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import type { AdoptedCluster, GuestView, OperationView, StopDetails } from '../../../electron/host/api.ts';
 import { readProxmox } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
+import { describeStopAnswer } from '../../stop-sentences.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 
@@ -28,7 +29,7 @@ function answer({ adopted, cluster, details = {}, guests = [], kind = 'off', ope
   const facts = { ...view.facts, nodes, deciding: 'corosync', hasFiles: adopted === 'proxmox' } as const;
   const shown = adopted === undefined ? view : { ...view, facts };
   const all = { pacemaker: null, free: {}, ownStorages: {}, ...details };
-  return answerText(mayStop(factsOf({ cluster: shown, guests, operations, details: all }, 1, kind)));
+  return describeStopAnswer(mayStop(factsOf({ cluster: shown, guests, operations, details: all }, 1, kind)));
 }
 
 const QUORUM = '  Without pve1, the other nodes keep quorum: 2 of 3 votes, 2 needed.\n';

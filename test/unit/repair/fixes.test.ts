@@ -129,7 +129,7 @@ test('pvecm doctor prints the steps that Repair runs', () => {
   const findings = [createFinding('a', 'quorum', { confirmation: 'n3 is off.', isTemporary: true })];
   assert.match(
     checkupText({ verdict: 'error', findings, examined: ['n2'], silent: [], unchecked: [] }),
-    /Fix: Do this\.\n {2}Confirm this first: n3 is off\.\n {2}Run on n2: fix-a\n {2}This fix does not last.*\n {2}See "a" in man pvecm\./,
+    /Fix: Do this\.\n {2}Confirm this first: n3 is off\.\n {2}On n2:\n {6}fix-a\n {2}This fix does not last.*\n {2}See "a" in man pvecm\./,
   );
   assert.deepEqual(printedFindings(findings)[0]?.remedy?.steps, [{ node: 'n2', title: 'Fix a', command: 'fix-a' }]);
 });

@@ -65,7 +65,7 @@ test('without a confirmation for the missing node, the command forces nothing, a
   for (const args of [['--skip-missing'], ['--confirm-off', 'pve1']]) {
     const { forced, printed } = await start(t, args);
     assert.deepEqual(forced, []);
-    assert.match(printed, /sure that pve2 is powered off.*, run: ringmaster start prod --confirm-off pve2\n/);
+    assert.match(printed, /sure that pve2 is powered off.*, run:\n +ringmaster start prod --confirm-off pve2\n/);
     assert.doesNotMatch(printed, /has not answered/);
   }
 });

@@ -31,15 +31,15 @@ export function formatPlan(plan: ApplyPlan): string {
   const lines = [
     version === 0 ? 'corosync.conf changes:' : `corosync.conf version ${fromVersion} becomes version ${version}:`,
     ...(changes.length === 0 ? ['  Only comments or the order of lines change.'] : []),
-    ...changes.flatMap(({ sentence, effect, advice }) => [
+    ...changes.flatMap(({ sentence, effect, advice }, index) => [
       `  ${sentence} [${EFFECT[effect]}]`,
-      ...(advice ? [`    ${advice}`] : []),
+      // Changes with the same advice share it, below the last one.
+      ...(advice && changes.findLastIndex((other) => other.advice === advice) === index ? [`    ${advice}`] : []),
     ]),
     // The next line tells of the restart.
     ...(plan.consequences === undefined ? [] : ['Consequences:']),
     ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),
     METHOD[method],
-    ...new Set(changes.flatMap(({ advice, effect }) => (effect === 'live' ? (advice ?? []) : []))),
     ...(merged ? ['The file has changed since you opened it. Both changes were merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
     ...answersAndWarnings(dependents, [plan.quorumLoss ?? [], plan.warnings].flat()),

@@ -32,6 +32,9 @@ export const probePacemakerBoot: Probe = (facts) => {
     message: `Pacemaker does not start at boot on ${names}, although it does on the other nodes.`,
     summary: `Pacemaker is disabled at boot on ${names}`,
     evidence: disabled.map(({ name }) => ({ node: name, text: 'pacemaker.service is disabled.' })),
-    remedy: `Run "systemctl enable pacemaker" on ${names}, or disable it on all nodes if you start the cluster by hand.`,
+    remedy: {
+      text: `If you start the cluster by hand, disable Pacemaker on all nodes. Otherwise enable it on ${names}.`,
+      commands: ['systemctl enable pacemaker'],
+    },
   })).map((found) => reportFault(fault, found));
 };

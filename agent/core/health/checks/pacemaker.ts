@@ -196,14 +196,14 @@ export const probePacemaker: Probe = (facts) => {
   const { dc, isPaused, isQuorate, resources } = cluster.status;
   if (dc === null || (!isQuorate && !facts.cluster.ignoresQuorum)) {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
-    const text = 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".';
+    const text = 'An election takes up to a minute. If this lasts, check the log of Pacemaker.';
     const message = `${summary}, so it does not start or recover resources.`;
     return [
       reportFault(NO_DC, {
         message,
         summary,
         workloads: listUnprotected(cluster.workloads),
-        remedy: { text, command: SHOW_STATUS },
+        remedy: { text, commands: ['journalctl -b -u pacemaker'], command: SHOW_STATUS },
       }),
     ];
   }

@@ -75,8 +75,8 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
         : `${node} is fenced, and each node that could take over is in maintenance mode.`;
     const advice =
       held.length === 0
-        ? `Start ${node}, or change the HA rule or group so that it allows an online node.`
-        : `${adviseOnMaintenance(held)} Alternatively, start ${node}.`;
+        ? { text: `Start ${node}, or change the HA rule or group so that it allows an online node.` }
+        : adviseOnMaintenance(held, `Start ${node}, or end`);
     return down({
       reason,
       isCommon: true,
@@ -84,7 +84,7 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
         held.length === 0
           ? `The HA rules allow none of the online nodes to take over ${guests}.`
           : `Each node that could take over ${guests} is in maintenance mode.`,
-      remedy: bringBack(advice),
+      remedy: { ...advice, needsAbsentNodes: true },
     });
   }
   const { reason = '', fate, to } = predictService(ha, service, [node]);
@@ -274,7 +274,7 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, pred
     const maintained = ha.nodes.find(({ name, state }) => name !== node.name && state === 'standby');
     const remedy =
       quorate && maintained !== undefined
-        ? `End the maintenance mode of another node: "ha-manager crm-command node-maintenance disable ${maintained.name}".`
+        ? adviseOnMaintenance([maintained.name])
         : adviseOnNoNodeLeft(facts.cluster);
     return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }

@@ -17,8 +17,8 @@ import {
   MIGRATION_FAILING,
   NO_HA_MANAGER,
 } from '../faults/proxmox-ha.ts';
-import { adviseOnHindered } from '../faults/proxmox-recovery-fixes.ts';
-import { withFate, type Finding, type WorkloadFate } from '../finding.ts';
+import { adviseOnHindered, adviseOnMaintenance } from '../faults/proxmox-recovery-fixes.ts';
+import { remedyText, withFate, type Finding, type WorkloadFate } from '../finding.ts';
 import { describeProxmoxHa } from '../forecast/forecast.ts';
 import { frozenOn } from '../../tool-output/proxmox-ha.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -133,16 +133,16 @@ function findFailingMigrations({ nodes }: Facts, ha: HaScene): Finding[] {
     const sids = same.map(({ sid }) => sid);
     const correct =
       hindered.length > 0
-        ? adviseOnHindered(hindered)
+        ? remedyText(adviseOnHindered(hindered))
         : `Find the cause in the task log or in the log of pve-ha-lrm on ${node}, and correct it.`;
     const cancel =
       ha.manager.maintained?.includes(node) === true
-        ? `run "ha-manager crm-command node-maintenance disable ${node}"`
-        : `change the HA rule or group that prefers ${target}`;
+        ? adviseOnMaintenance([node], 'To stop the attempts instead, end')
+        : { text: `To end the attempts instead, change the HA rule or group that prefers ${target}.` };
     const { observation } = nodes.find(({ name }) => name === node)?.host ?? {};
     const otherwise = valueOf(observation?.system)?.isStopping
-      ? `${node} is shutting down, and waits for that because the shutdown policy is "migrate".`
-      : `To end the attempts instead, ${cancel}.`;
+      ? { text: `${node} is shutting down, and waits for that because the shutdown policy is "migrate".` }
+      : cancel;
     return reportFault(MIGRATION_FAILING, {
       message: `HA keeps failing to migrate ${listed(sids)} from ${node} to ${describeHindered(hindered) || target}.`,
       summary: `The migration of ${listed(sids)} keeps failing`,
@@ -150,7 +150,8 @@ function findFailingMigrations({ nodes }: Facts, ha: HaScene): Finding[] {
       subjects: sids,
       evidence: same.map(({ text }) => ({ node: ha.manager.master ?? node, text: `pve-ha-crm: ${text}` })),
       remedy: {
-        text: `${correct} HA then completes the migration by itself. ${otherwise}`,
+        ...otherwise,
+        text: `${correct} HA then completes the migration by itself. ${otherwise.text}`,
         command: 'journalctl -b -u pve-ha-lrm -n 20',
       },
     });

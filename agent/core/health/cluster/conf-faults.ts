@@ -79,7 +79,8 @@ export function describeCorrection(facts: Facts, { name, observation: host }: Ho
     const command = findCopyCommand(host, []);
     return {
       text: '',
-      byHand: `Correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`,
+      byHand: `Correct ${LOCAL_CONF} on one node, copy it to the others, and start Corosync where it is not running. This ${command === null ? 'checks' : 'checks and copies'} the file.`,
+      commands: [command === null ? 'corosync -t' : `corosync -t && ${command}`],
     };
   }
   // /etc/pve is read-only without quorum.
@@ -115,16 +116,17 @@ export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
     .map(({ name }) => name);
   if (names.length === 0) return null;
   const command = findCopyCommand(source.observation, names);
-  const copy =
-    command === null
-      ? `copy ${LOCAL_CONF} from ${source.name} to ${listed(names)}`
-      : `run "${command}" on ${source.name}`;
   const services = runsDaemon(source.observation, 'pacemakerd') ? 'Corosync and Pacemaker' : 'Corosync';
-  const procedure = `${copy}, and then restart ${services} on ${listed(names)}.`;
+  const copy = `copy ${LOCAL_CONF} from ${source.name} to ${listed(names)}, and then restart ${services} there.`;
+  const procedure = command === null ? copy : `${copy} On ${source.name}, this copies the file.`;
+  const commands = command === null ? {} : { commands: [command] };
   const canRepair = corosyncMajorOf(source.observation) === 3;
   return {
     names,
-    remedy: canRepair ? { text: '', byHand: capitalize(procedure) } : { text: `To fix this, ${procedure}` },
+    remedy: {
+      ...(canRepair ? { text: '', byHand: capitalize(procedure) } : { text: `To fix this, ${procedure}` }),
+      ...commands,
+    },
   };
 }
 

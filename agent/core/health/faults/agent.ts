@@ -117,7 +117,7 @@ export const AGENT_FAULTS: readonly Fault[] = [
         remedy: isAmbiguous
           ? 'Both hosts have its cluster address. Find out which one is the copy, and shut that one down.'
           : original === null
-            ? { text: '', byHand: 'Run "pvecm leave" there. It can then join as a new node.' }
+            ? { text: '', byHand: 'To join it as a new node, first run this there.', commands: ['pvecm leave'] }
             : { text: `The clone can start the guests of ${original} a second time.`, byHand: SEPARATE_CLONE },
       })),
   },

@@ -24,7 +24,8 @@ export const TREE_EMPTIED: Fault = {
           summary: '/etc/pve has lost all its files',
           remedy: {
             text: '',
-            byHand: `Run "${RESTORE_MISSING}" on a node that has a backup. To continue without the files, run "${ACCEPT_EMPTY}".`,
+            byHand: `To continue without the files, run "${ACCEPT_EMPTY}". Otherwise restore them on a node that has a backup.`,
+            commands: [RESTORE_MISSING],
           },
         }
       : [],

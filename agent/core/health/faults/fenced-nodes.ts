@@ -15,9 +15,6 @@ const listEvents = (fencings: readonly Fencing[]): PastEvent[] => [
   ...new Map(fencings.map(({ atMs, node }) => [`${node} ${atMs}`, { node, atMs }])).values(),
 ];
 
-const adviseAcknowledging = ({ hasHostList }: Facts): string =>
-  `Then acknowledge this warning${hasHostList ? '' : ' with "pvecm doctor --acknowledge"'}.`;
-
 /** The nodes record the same fencings of Pacemaker by their own clocks, so for each fenced node only the longest list counts. */
 function withoutCopies(records: readonly Fencing[]): Fencing[] {
   const copies = records.filter(({ method }) => method === 'pacemaker');
@@ -63,7 +60,8 @@ function reportFencings(records: readonly Fencing[], facts: Facts): Occurrence |
     evidence: fencings.slice(0, MAX_EVIDENCE).map(({ evidence }) => evidence),
     events: listEvents(records),
     remedy: {
-      text: `Find the cause in the logs, because it may happen again. ${adviseAcknowledging(facts)}`,
+      text: 'Find the cause in the logs, because it may happen again. Then acknowledge this warning.',
+      ...(!facts.hasHostList && { commands: ['pvecm doctor --acknowledge'] }),
       action: { kind: 'open-timeline' },
     },
   };
@@ -122,7 +120,8 @@ export const FENCING_INEFFECTIVE: Fault = {
           evidence: [last.evidence],
           events: listEvents(own),
           remedy: {
-            text: `Check that the fence device controls the power of ${node}, and not of another machine. Check the data of the resources that ran there. Then test the device with "stonith_admin --reboot ${quote(node)}" on another node, which must reboot ${node}. If the device is meant to cut only the access of ${node}, acknowledge this finding.`,
+            text: `Check that the fence device controls the power of ${node}, and not of another machine. Check the data of the resources that ran there. If the device is meant to cut only the access of ${node}, acknowledge this finding. Otherwise test it on another node, which must reboot ${node}.`,
+            commands: [`stonith_admin --reboot ${quote(node)}`],
           },
         })),
     );

@@ -40,7 +40,8 @@ function adviseOnRefusal(node: LiveNode, port: number, sources: readonly string[
   }
   if (ports.length > 0 && !ports.includes(port))
     return {
-      text: `sshd on ${name} listens on port ${listed(ports.map(String))}, and the other nodes use port ${port}. Add "Port ${port}" to its configuration, and then run "systemctl restart ssh" there.`,
+      text: `sshd on ${name} listens on port ${listed(ports.map(String))}, and the other nodes use port ${port}. Add "Port ${port}" to its configuration, and then restart it there.`,
+      commands: [`systemctl restart ${SSH_UNIT}`],
     };
   return {
     text: `sshd is running on ${name}, so a firewall rejects the connection, or ListenAddress in sshd_config excludes that address. ${describeFirewall(name, sources)}`,

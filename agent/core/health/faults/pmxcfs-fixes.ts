@@ -106,7 +106,8 @@ export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'obs
     );
   return {
     text: '',
-    byHand: `Check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,
+    byHand: `Check the log on ${name}, and then start the service there.`,
+    commands: ['journalctl -b -u pve-cluster', 'systemctl start pve-cluster'],
   };
 }
 

@@ -141,8 +141,10 @@ export const endMaintenance = (facts: Facts, ha: HaScene, name: string): Remedy 
   confirmation: `The maintenance of ${name} is finished, and HA may move guests back to it.`,
 });
 
-export const restoreConfiguration = (sid: string): string =>
-  `Restore its configuration from a backup. If the guest was deleted on purpose, run "ha-manager remove ${sid}".`;
+export const restoreConfiguration = (sid: string): Remedy => ({
+  text: 'Restore its configuration from a backup. If the guest was deleted on purpose, remove it from HA.',
+  commands: [`ha-manager remove ${quote(sid)}`],
+});
 
 /** In the error state, HA accepts no request but "disabled" (ha-manager(1), "Error Recovery"). */
 function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[] {

@@ -7,7 +7,7 @@ import type { PlacedService } from '../cluster/ha-placement.ts';
 import type { Recovery } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import type { Hindered } from '../cluster/ha-targets.ts';
-import type { Remedy } from '../finding.ts';
+import { remedyText, type Remedy } from '../finding.ts';
 import type { StorageNeed } from '../observation/guest-needs.ts';
 import { restoreConfiguration, startHaServices } from './proxmox-ha-fixes.ts';
 
@@ -21,19 +21,21 @@ const OBSTACLES = {
   devices: 'Add devices of the other nodes to the mapping, or run these guests on different nodes.',
 };
 
-function enableStorage({ content, fault, id, nodes: enabled }: StorageNeed, nodes: readonly string[]): string {
+function enableStorage({ content, fault, id, nodes: enabled }: StorageNeed, nodes: readonly string[]): Remedy | string {
   if (fault === 'undefined') return `Define the storage ${id} again, or remove its volumes from the guest.`;
-  if (fault === 'disabled') return `Enable the storage with "pvesm set ${id} --disable 0".`;
+  if (fault === 'disabled') return { text: 'Enable the storage.', commands: [`pvesm set ${quote(id)} --disable 0`] };
   if (fault === 'content') return `Add the content type ${content} to the storage ${id}.`;
-  const all = [...enabled, ...nodes].toSorted().join();
-  return `If ${listed(nodes)} can reach the storage, enable it there with "pvesm set ${id} --nodes ${all}". Otherwise move the volumes to a storage that all nodes have.`;
+  return {
+    text: `Move the volumes to a storage that all nodes have. Or, if ${listed(nodes)} can reach this one, enable it there.`,
+    commands: [`pvesm set ${quote(id)} --nodes ${[...enabled, ...nodes].toSorted().join()}`],
+  };
 }
 
-function adviseOn({ hindrance, nodes }: Hindered): string {
+function adviseOn({ hindrance, nodes }: Hindered): Remedy | string {
   const names = listed(nodes);
   switch (hindrance.kind) {
     case 'directory':
-      return `Run "pvecm updatecerts" on ${names}.`;
+      return { text: `Create the directories in /etc/pve on ${names}.`, commands: ['pvecm updatecerts'] };
     case 'lrm':
       return `Start or restart pve-ha-lrm on ${names}.`;
     case 'watchdog':
@@ -43,7 +45,10 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
     case 'storage':
       return enableStorage(hindrance.storage, nodes);
     case 'inactive':
-      return `Restore the storage on ${names}, where "pvesm status --storage ${hindrance.name}" prints the cause.`;
+      return {
+        text: `Restore the storage on ${names}. Its status there has the cause.`,
+        commands: [`pvesm status --storage ${quote(hindrance.name)}`],
+      };
     case 'read-only':
       return `Find out from "dmesg" and /etc/fstab on ${names} why the storage ${hindrance.name} is read-only, and mount it writable again.`;
     case 'bridge':
@@ -67,10 +72,18 @@ function adviseOn({ hindrance, nodes }: Hindered): string {
   }
 }
 
-export const adviseOnHindered = (hindered: readonly Hindered[]): string => hindered.map(adviseOn).join(' ');
+/** `alternative` is a further sentence. Only a single sentence can introduce commands, so several have theirs inline. */
+export function adviseOnHindered(hindered: readonly Hindered[], alternative = ''): Remedy {
+  const all = hindered.map(adviseOn).map((advice) => (typeof advice === 'string' ? { text: advice } : advice));
+  const only = all.length === 1 && alternative === '' ? all[0] : undefined;
+  return only ?? { text: [...all.map(remedyText), alternative].join(' ').trim() };
+}
 
-export const adviseOnMaintenance = (nodes: readonly string[]): string =>
-  `End the maintenance mode of ${nodes.join(' or ')}, for example with "ha-manager crm-command node-maintenance disable ${nodes[0]}".`;
+/** `verb` begins the sentence. */
+export const adviseOnMaintenance = (nodes: readonly string[], verb = 'End'): Remedy => ({
+  text: `${verb} the maintenance mode of ${nodes.join(' or ')}${nodes.length > 1 ? ', for example' : ''}.`,
+  commands: [`ha-manager crm-command node-maintenance disable ${quote(nodes[0] ?? '')}`],
+});
 
 /** Gets the guests that share a finding. */
 export type GroupRemedy = (services: readonly PlacedService[]) => Remedy;
@@ -98,9 +111,9 @@ export function allowRecovery(
   const first = hindered[0]?.hindrance;
   if (first !== undefined) {
     const restrict =
-      ' Alternatively, restrict the guest to the nodes that can run it, with a strict HA rule or a restricted group.';
-    const text = adviseOnHindered(hindered) + (isAtRisk ? restrict : '');
-    return first.kind === 'image' ? ejectImage(ha, first.name, text) : { text };
+      'Alternatively, restrict the guest to the nodes that can run it, with a strict HA rule or a restricted group.';
+    const remedy = adviseOnHindered(hindered, isAtRisk ? restrict : '');
+    return first.kind === 'image' ? ejectImage(ha, first.name, remedyText(remedy)) : remedy;
   }
   if (obstacle === 'configuration') return restoreConfiguration(sid);
   if (obstacle !== 'crm') return obstacle === undefined ? 'Check the HA status for the cause.' : OBSTACLES[obstacle];

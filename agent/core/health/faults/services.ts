@@ -45,7 +45,14 @@ const INSTALL_COROSYNC: Remedy = {
 
 const adviseManualStart = (units: readonly string[]): Remedy => ({
   text: '',
-  byHand: `Run "systemctl start ${units.join(' ')}" on the affected nodes. For an automatic start at boot, run "systemctl enable ${units.join(' ')}" on all nodes.`,
+  byHand: 'For an automatic start at boot, enable the services on all nodes. Start them now on the affected nodes.',
+  commands: [`systemctl start ${units.join(' ')}`],
+});
+
+const adviseStartAfterLog = (units: readonly string[]): Remedy => ({
+  text: '',
+  byHand: 'Check the log on the affected nodes, and then start the services there.',
+  commands: [`journalctl -b -u ${units[0]}`, `systemctl start ${units.join(' ')}`],
 });
 
 /** Says why a service that is disabled at boot is not running on a node. Null if it has run since the boot. */
@@ -90,17 +97,17 @@ function describeStart(facts: Facts, host: HostFacts): Remedy {
   ];
   const unmask = units.flatMap((unit) => {
     const boot = valueOf(observation.units)?.[unit]?.boot ?? '';
-    return boot.startsWith('masked')
-      ? `"systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}"`
-      : [];
+    return boot.startsWith('masked') ? `systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}` : [];
   });
   if (unmask.length === 0 && !isProxmox(observation) && awaitsManualStart(observation, 'corosync'))
     return adviseManualStart(units);
-  const first = unmask.length === 0 ? 'Check "journalctl -b -u corosync"' : `Run ${unmask.join(' and ')}`;
-  const start = hasSystemd(observation)
-    ? `${first} on the affected nodes, then run "systemctl start ${units.join(' ')}".`
-    : `Run "${units.map((unit) => `service ${unit} start`).join(' && ')}" on the affected nodes.`;
-  return { text: '', byHand: start };
+  if (!hasSystemd(observation)) {
+    const commands = units.map((unit) => `service ${unit} start`);
+    return { text: '', byHand: 'Start the services on the affected nodes.', commands };
+  }
+  if (unmask.length === 0) return adviseStartAfterLog(units);
+  const commands = [...unmask, `systemctl start ${units.join(' ')}`];
+  return { text: '', byHand: 'Unmask and start the services on the affected nodes.', commands };
 }
 
 /** The lines with which Corosync and pmxcfs give up. */
@@ -260,7 +267,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
               }
             : isManual
               ? adviseManualStart(['pacemaker'])
-              : 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
+              : adviseStartAfterLog(['pacemaker']),
       }));
     },
   },
@@ -348,8 +355,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
         message: `corosync-qdevice.service is still set up on ${names}, but corosync.conf has no QDevice.`,
         remedy: {
           text: 'A QDevice was only half removed, or never set up.',
-          byHand:
-            'Run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there, and delete /etc/corosync/qdevice/net/nssdb on all nodes.',
+          byHand: 'Delete /etc/corosync/qdevice/net/nssdb on all nodes, and disable the service on the affected nodes.',
+          commands: ['systemctl disable corosync-qdevice', 'systemctl reset-failed corosync-qdevice'],
         },
       }));
     },
@@ -379,7 +386,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
             message: `${unit}.service is masked on ${names}, so systemd cannot start it.`,
             remedy: {
               text: '',
-              byHand: `Run "systemctl unmask ${unit}" and "systemctl unmask --runtime ${unit}" there.`,
+              byHand: `Unmask the service on ${names}.`,
+              commands: [`systemctl unmask ${unit}`, `systemctl unmask --runtime ${unit}`],
             },
           }),
         ),

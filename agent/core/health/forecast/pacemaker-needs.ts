@@ -49,7 +49,8 @@ function describeAgent({ name, workload }: Target, kind: Lack['kind'], found: In
     });
   if (found.state === 'broken')
     return lack(`systemd cannot load ${found.name} on ${name}.`, {
-      text: `Correct the unit file on ${name}, and then run "systemctl daemon-reload" there.`,
+      text: `Correct the unit file on ${name}, and then reload systemd there.`,
+      commands: ['systemctl daemon-reload'],
       command: `systemctl status ${quote(found.name)}`,
     });
   const text =

@@ -2,6 +2,7 @@
 import { cephMayStop, mayRunCeph, type StoppingDaemons } from '../../ceph/gates.ts';
 import type { CephAnswer } from '../../ceph/script.ts';
 import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
 import { costs, fact, prevents } from '../reasons.ts';
 import type { Gate, GateFinding } from './gate.ts';
 
@@ -11,7 +12,10 @@ const NEVER = /^(nodown|noup|pause(rd|wr)?|full)$/;
 function flagFinding({ flag, on }: StoppingDaemons['flags'][number]): GateFinding {
   const message = `Ceph has the ${flag} flag set${on === null ? '' : ` on ${on}`}, which interferes with restarting an OSD.`;
   const name = flag.replace(/^pause..$/, 'pause');
-  const remedy = `Clear it with "ceph osd ${on === null ? `unset ${name}` : `unset-group ${name} ${on}`}".`;
+  const remedy = {
+    text: 'Clear the flag.',
+    commands: [`ceph osd ${on === null ? `unset ${name}` : `unset-group ${name} ${on}`}`],
+  };
   return NEVER.test(flag)
     ? prevents('ceph', `Ceph has ${flag} set`, message, remedy)
     : { ...costs('ceph', `Ceph has ${flag} set`, message, remedy), key: `ceph-flag:${flag}` };
@@ -46,12 +50,10 @@ export const ceph: Gate<CephAnswer<StoppingDaemons>> = {
     const against = [
       ...flags.map(flagFinding),
       ...errors.map(({ code, message }) =>
-        prevents(
-          'ceph',
-          'Ceph reports an error',
-          `Ceph reports HEALTH_ERR: ${message} (${code}).`,
-          `Repair it, or mute it with "ceph health mute ${code}".`,
-        ),
+        prevents('ceph', 'Ceph reports an error', `Ceph reports HEALTH_ERR: ${message} (${code}).`, {
+          text: 'Fix the error, or mute it.',
+          commands: [`ceph health mute ${quote(code)}`],
+        }),
       ),
       ...(degraded === null ? [] : [{ ...costs('ceph', 'Ceph is not clean', degraded), progress: -uncleanGroups }]),
     ];

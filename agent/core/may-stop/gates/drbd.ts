@@ -67,7 +67,7 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
       : peer.hasLostDisk === true
         ? `${peer.name} has lost its disk`
         : `${peer.name} is ${peer.disk}`;
-  const remedy = `See "drbdadm status" on ${node}.`;
+  const remedy = { text: `Check the status on ${node}.`, commands: ['drbdadm status'] };
   if (!peers.some((peer) => isSteady(peer) && peer.disk === 'UpToDate')) {
     const message = `No other node has a complete copy of DRBD resource ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
     return [

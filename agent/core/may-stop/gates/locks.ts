@@ -52,7 +52,10 @@ export const locks: Gate<readonly StaleLock[]> = {
         'stale-lock',
         'a guest has a stale lock',
         `The "${lock}" lock on ${guestOf(vmid)} is not held by any task, but it prevents the guest from migrating or starting.`,
-        `If its disks and snapshots are intact, run "${tool} unlock ${vmid}" on ${name}.`,
+        {
+          text: `If the disks and snapshots are intact, remove the lock on ${name}.`,
+          commands: [`${tool} unlock ${vmid}`],
+        },
       ),
       key: `lock:${vmid}`,
     })),

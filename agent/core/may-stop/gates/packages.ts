@@ -52,7 +52,8 @@ export const packages: Gate<Packages> = {
     const more = unfinished.length - NAMED;
     const names = listed(more > 1 ? [...unfinished.slice(0, NAMED), `${more} more packages`] : unfinished);
     const message = `dpkg has not finished installing ${names} on ${name}, so the node may not boot.`;
-    const finding = costs('packages', 'dpkg was interrupted', message, 'Run "dpkg --configure -a" there.');
+    const remedy = { text: `Finish the installation on ${name}.`, commands: ['dpkg --configure -a'] };
+    const finding = costs('packages', 'dpkg was interrupted', message, remedy);
     return [{ ...finding, key: `dpkg:${name}`, ends: 'never', isMendedByUpdate: true }];
   },
 };

@@ -1,5 +1,6 @@
 /** No replication of Proxmox VE runs from the node or to it, and the last run of each has succeeded. */
 import { messageOf } from '../../result.ts';
+import { quoteAll } from '../../shell-word.ts';
 import { withoutFullStop } from '../../typography.ts';
 import { costs, fact, prevents } from '../reasons.ts';
 import type { Gate, GateFinding } from './gate.ts';
@@ -31,7 +32,8 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
     .slice(-300);
   const message = `The replica of ${guest} on ${to} is out of date, because the job ${id} has failed: ${reason}.`;
   const command = repeatCommand(id);
-  const finding = costs('replica', 'a replica is out of date', message, `Run "${command.join(' ')}" on ${from}.`);
+  const remedy = { text: `Repeat the replication on ${from}.`, commands: [quoteAll(command)] };
+  const finding = costs('replica', 'a replica is out of date', message, remedy);
   return [{ ...finding, key: `replica:${id}`, mend: { node: from, command } }];
 }
 

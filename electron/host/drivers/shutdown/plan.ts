@@ -70,7 +70,7 @@ function listPacemakerObstacles(facts: ShutdownFacts): string[] {
 }
 
 /** `isRisk`: the guest may not shut down cleanly, or not start again. */
-function listLocks({ nodes, running }: ShutdownFacts): { text: string; isRisk: boolean }[] {
+function listLocks({ nodes, running }: ShutdownFacts): { text: string; advice?: string; isRisk: boolean }[] {
   return nodes.flatMap(({ locks, name: node }) =>
     locks.flatMap((found) => {
       const { isStale, lock, vmid } = found;
@@ -84,7 +84,8 @@ function listLocks({ nodes, running }: ShutdownFacts): { text: string; isRisk: b
       if (guest === undefined) return [];
       if (!isStale)
         return {
-          text: `${name} is locked by a running task (${lock}). Wait for it to end: a shutdown with a time limit interrupts it.`,
+          text: `${name} is locked by a running task (${lock}).`,
+          advice: 'Wait for the end of the task: a shutdown with a time limit interrupts it.',
           isRisk: true,
         };
       if (!isLeftOver(found)) return [];
@@ -97,16 +98,34 @@ function listLocks({ nodes, running }: ShutdownFacts): { text: string; isRisk: b
   );
 }
 
+/** The nodes that share a masked unit share its sentence. */
+function describeMasked({ nodes }: ShutdownFacts): string[] {
+  const masked = nodes.flatMap(({ disabledUnits, name }) =>
+    disabledUnits.flatMap(({ isMasked, unit }) => (isMasked ? { name, unit } : [])),
+  );
+  return [...Map.groupBy(masked, ({ unit }) => unit)].map(
+    ([unit, on]) =>
+      `${unit} is masked on ${listNames(on)}, and will not start again. Run "systemctl unmask ${unit}" there.`,
+  );
+}
+
 /** A shutdown with a time limit may be for a failing UPS, so these only warn then. */
-const listRisks = (facts: ShutdownFacts): string[] => [
-  ...listLocks(facts).flatMap(({ isRisk, text }) => (isRisk ? text : [])),
-  ...facts.nodes.flatMap(({ ceph, disabledUnits, name }) => [
-    ...(ceph?.hasNoout.ok === false ? [`${name} cannot set noout in Ceph. ${ceph.hasNoout.error}`] : []),
-    ...disabledUnits.flatMap(({ isMasked, unit }) =>
-      isMasked ? `${unit} is masked on ${name}, and will not start again. Run "systemctl unmask ${unit}" there.` : [],
+function listRisks(facts: ShutdownFacts): string[] {
+  const locks = listLocks(facts).filter(({ isRisk }) => isRisk);
+  const noout = facts.nodes.flatMap(({ ceph, name }) =>
+    ceph?.hasNoout.ok === false ? { name, error: ceph.hasNoout.error } : [],
+  );
+  return [
+    ...[...Map.groupBy(locks, ({ advice }) => advice)].flatMap(([advice, same]) => [
+      ...same.map(({ text }) => text),
+      ...(advice === undefined ? [] : [advice]),
+    ]),
+    ...[...Map.groupBy(noout, ({ error }) => error)].map(
+      ([error, on]) => `${listNames(on)} cannot set noout in Ceph. ${error}`,
     ),
-  ]),
-];
+    ...describeMasked(facts),
+  ];
+}
 
 const needsOf = ({ kind, nodes, offline, rules }: ShutdownFacts) =>
   describeNeeds(kind, rules, offline, nodes[0]?.fences === true);

@@ -4,9 +4,9 @@ import { hasOrHave } from '../../../../agent/core/counted.ts';
 import type { ShutdownView } from '../../api.ts';
 import type { ShutdownRecord } from './records.ts';
 import { listAwaited, type JobReport, type Sightings } from './reports.ts';
-import { describeWait } from './start-waits.ts';
+import { describeWait, toDetail } from './start-waits.ts';
 
-type Words = Pick<ShutdownView, 'answers' | 'detail' | 'needsAttention' | 'phase' | 'title'>;
+type Words = Pick<ShutdownView, 'answers' | 'detail' | 'instructions' | 'needsAttention' | 'phase' | 'title'>;
 
 const DISMISS = { kind: 'dismiss', text: 'Dismiss' } as const;
 const CANCEL = { kind: 'cancel', text: 'Cancel the shutdown' } as const;
@@ -21,8 +21,8 @@ function describeStop(cluster: string, reports: readonly JobReport[]): Words {
     return { ...stopping, detail, answers: [{ kind: 'force', text: `Power off ${named}` }, CANCEL] };
   }
   if (resources.length > 0) {
-    const detail = `The nodes keep waiting, because ${listed(resources)} ${hasOrHave(resources)} not stopped. If a stop has failed, fix the cause and run "crm_resource --cleanup".`;
-    return { ...stopping, detail, answers: [CANCEL] };
+    const text = `The nodes keep waiting, because ${listed(resources)} ${hasOrHave(resources)} not stopped. If a stop has failed, fix the cause and clear the failure.`;
+    return { ...stopping, ...toDetail({ text, commands: ['crm_resource --cleanup'] }), answers: [CANCEL] };
   }
   const tasks = listAwaited(reports, 'tasks').map((task) => task.replace(':', ' '));
   if (tasks.length > 0) {
@@ -31,7 +31,8 @@ function describeStop(cluster: string, reports: readonly JobReport[]): Words {
   }
   const isLate = reports.some(({ phase }) => phase === 'powering-off');
   const detail = isLate ? 'The nodes are powering off.' : 'The nodes continue if you close the app.';
-  return { ...stopping, needsAttention: false, detail, answers: isLate ? [] : [CANCEL] };
+  // A terminal has the steps of the nodes instead.
+  return { ...stopping, needsAttention: false, detail, instructions: [], answers: isLate ? [] : [CANCEL] };
 }
 
 function describeOff({ cluster, nodes, seen, start }: ShutdownRecord): Words {
@@ -53,15 +54,16 @@ export function describeProgress(record: ShutdownRecord, seen: Sightings): Words
   const { lingering, reports: byNode } = seen;
   if (end !== undefined) {
     const title = end.phase === 'started' ? `${cluster} has started.` : `The shutdown of ${cluster} was undone.`;
-    const outcome = end.failures.join(' ') || 'Everything that was running has been started again.';
-    const detail = [outcome, ...(end.notes ?? [])].join(' ');
-    return { phase: end.phase, title, detail, needsAttention: end.failures.length > 0, answers: [DISMISS] };
+    const outcome = end.failures.length > 0 ? end.failures : ['Everything that was running has been started again.'];
+    const detail = toDetail(...new Set([...outcome, ...(end.notes ?? [])]));
+    return { phase: end.phase, title, ...detail, needsAttention: end.failures.length > 0, answers: [DISMISS] };
   }
   const halted = [...byNode].flatMap(([name, { phase }]) => (phase === 'halted' ? name : []));
   if (halted.length > 0) {
     const title = `The shutdown job of ${cluster} is not running on ${listed(halted)}.`;
-    const detail = 'Guests and HA may stay off until it continues. Run there: systemctl start ringmaster-job';
-    return { phase: 'halted', title, detail, needsAttention: true, answers: [DISMISS] };
+    const text = 'Guests and HA may stay off until it continues. Run there';
+    const detail = toDetail({ text, commands: ['systemctl start ringmaster-job'] });
+    return { phase: 'halted', title, ...detail, needsAttention: true, answers: [DISMISS] };
   }
   const reports = [...byNode.values()];
   const has = (phase: string): boolean => reports.some((report) => report.phase === phase);

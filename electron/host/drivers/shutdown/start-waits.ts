@@ -1,13 +1,20 @@
 /** Puts into words what the start after a cluster shutdown waits for, and offers the ways on. Pure. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
+import { joinInstructions, type Instruction } from '../../../../agent/core/health/presenter/remedy-lines.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { ShutdownView } from '../../api.ts';
 import { WAIT_MINUTES } from './plan.ts';
 import type { ShutdownRecord } from './records.ts';
 import { listAwaited, type Sightings } from './reports.ts';
 import { explainLack, formatJoin, startWithout } from './start-needs.ts';
 
-type Wait = Pick<ShutdownView, 'answers' | 'detail'>;
+type Wait = Pick<ShutdownView, 'answers' | 'detail' | 'instructions'>;
+
+export function toDetail(...parts: readonly (Instruction | string)[]): Omit<Wait, 'answers'> {
+  const instructions = parts.map((part) => (typeof part === 'string' ? { text: part } : part));
+  return { detail: joinInstructions(instructions), instructions };
+}
 
 const TROUBLESHOOT = { kind: 'skip-nodes', text: 'Stop waiting and troubleshoot' } as const;
 
@@ -25,11 +32,17 @@ export const listIdle = ({ absent }: Sightings): string[] =>
 const listStarting = ({ reports }: Sightings): string[] =>
   [...reports].flatMap(([name, { waitsFor }]) => (waitsFor === 'engine' || waitsFor === 'boot' ? name : []));
 
-const describeEngines = (names: readonly string[]): string =>
-  `The cluster services have not started on ${listed(names)} yet. If that lasts, read "journalctl -b -p warning" there.`;
+const describeEngines = (names: readonly string[]): Instruction => ({
+  text: `The cluster services have not started on ${listed(names)} yet. If that lasts, read the log there.`,
+  commands: ['journalctl -b -p warning'],
+});
 
 /** A sentence for each reason why these nodes are no members. */
-function explainMissing({ needs }: ShutdownRecord, seen: Sightings, missing: readonly string[]): string[] {
+function explainMissing(
+  { needs }: ShutdownRecord,
+  seen: Sightings,
+  missing: readonly string[],
+): (Instruction | string)[] {
   const idle = listIdle(seen).filter((name) => missing.includes(name));
   const starting = listStarting(seen).filter((name) => missing.includes(name));
   const off = missing.filter((name) => !seen.reports.has(name) && !seen.absent.has(name));
@@ -37,8 +50,10 @@ function explainMissing({ needs }: ShutdownRecord, seen: Sightings, missing: rea
   return [
     off.length > 0 && `Power on ${listed(off)}.`,
     idle.length > 0 &&
-      needs !== undefined &&
-      `${listed(idle)} ${isOrAre(idle)} up, but not running the cluster services. Run there: "${formatJoin(needs.kind, needs.rules)}".`,
+      needs !== undefined && {
+        text: `${listed(idle)} ${isOrAre(idle)} up, but not running the cluster services. Run there`,
+        commands: [formatJoin(needs.kind, needs.rules)],
+      },
     starting.length > 0 && describeEngines(starting),
     apart.length > 0 &&
       `${listed(apart)} ${isOrAre(apart)} running, but cannot reach the other nodes yet. Check the switches and the cluster network.`,
@@ -76,7 +91,7 @@ function describeQuorumWait(record: ShutdownRecord, seen: Sightings, missing: re
     confirmation: `${names} ${isOrAre(missing)} powered off, or not running the cluster services or any workload.`,
   } as const;
   return {
-    detail: sentences.flat().join(' '),
+    ...toDetail(...sentences.flat()),
     answers: [
       ...(idle.length > 0 ? [join] : []),
       ...(mayGoOnWithout(record, seen, missing) ? [force] : []),
@@ -93,16 +108,17 @@ export function describeWait(record: ShutdownRecord, seen: Sightings): Wait {
   const nodes = listAwaited(reports, 'nodes');
   if (nodes.length > 0)
     return {
-      detail: `The nodes wait for ${listed(nodes)}, ${limit}. After that, HA fences a missing node and recovers what it ran. ${explainMissing(record, seen, nodes).join(' ')}`,
+      ...toDetail(
+        `The nodes wait for ${listed(nodes)}, ${limit}. After that, HA fences a missing node and recovers what it ran.`,
+        ...explainMissing(record, seen, nodes),
+      ),
       answers: [{ kind: 'skip-nodes', text: `Start without ${listed(nodes)}` }],
     };
   const unfenced = listAwaited(reports, 'fencing');
   if (unfenced.length > 0) {
-    const commands = unfenced.map((name) => `"stonith_admin --confirm ${name}"`);
-    return {
-      detail: `Pacemaker starts nothing until it has fenced ${listed(unfenced)}. If the fence device fails, make sure that ${listed(unfenced)} ${isOrAre(unfenced)} powered off, and run ${listed(commands)} on a running node.`,
-      answers: troubleshoot,
-    };
+    const text = `Pacemaker starts nothing until it has fenced ${listed(unfenced)}. If the fence device fails, make sure that ${listed(unfenced)} ${isOrAre(unfenced)} powered off, and confirm that on a running node.`;
+    const commands = unfenced.map((name) => `stonith_admin --confirm ${quote(name)}`);
+    return { ...toDetail({ text, commands }), answers: troubleshoot };
   }
   const part = findLargestPart(seen);
   if (part !== undefined) return describeQuorumWait(record, seen, part.missing);
@@ -112,7 +128,7 @@ export function describeWait(record: ShutdownRecord, seen: Sightings): Wait {
       detail: `The guests wait for the storage ${listed(storages)}, ${limit}.`,
       answers: [{ kind: 'skip-storage', text: `Start without ${listed(storages)}` }],
     };
-  if (waitsFor('engine')) return { detail: describeEngines(listStarting(seen)), answers: troubleshoot };
+  if (waitsFor('engine')) return { ...toDetail(describeEngines(listStarting(seen))), answers: troubleshoot };
   if (waitsFor('boot')) return { detail: 'The nodes are booting.', answers: [] };
   if (waitsFor('ha')) return { detail: 'HA is resuming.', answers: [] };
   const detail = waitsFor('check')
