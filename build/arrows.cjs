@@ -91,7 +91,7 @@ module.exports = {
           pure,
           // It stands for the import of a text, and no bundle contains it.
           '^agent/os/read-script\\.ts$',
-          '^node_modules/(zod|@xmldom/xmldom|entities|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
+          '^node_modules/(zod|p-limit|leven|@exodus/bytes|@xmldom/xmldom|entities|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
         ],
       },
     ),

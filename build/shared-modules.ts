@@ -5,7 +5,8 @@
 import type { Metafile } from 'esbuild';
 
 /** These use nothing of a machine, and their only state is caches. The lint rules keep agent/core so. */
-const PURE = /^agent\/core\/|(^|\/)node_modules\/(zod|@xmldom\/xmldom|ipaddr\.js)\//;
+const PURE =
+  /^agent\/core\/|(^|\/)node_modules\/(zod|leven|p-limit|yocto-queue|@exodus\/bytes|@xmldom\/xmldom|ipaddr\.js)\//;
 
 /** `code` is esbuild's output with its whitespace, in which a comment names each module. All names are unique in its one scope. */
 export function splitSharedModules(code: string, { inputs }: Metafile): { shared: string; own: string } {

@@ -2,10 +2,14 @@
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { command, ownEnvironment } from './npm-package-suite.ts';
 
 /** Node 24 and newer abort at their start under Wine 8, where V8 cannot reserve its address space. */
 export const NODE_FOR_WINE = '22.24.0';
+
+/** Gives that Node the built-ins of Node 26, such as `Map.getOrInsert` and `DisposableStack`. */
+const POLYFILLS = fileURLToPath(import.meta.resolve('core-js/stable/index.js'));
 
 /** Wine shows the root of this machine as the drive Z. */
 export const windowsPath = (path: string): string => `Z:${path.replaceAll('/', '\\')}`;
@@ -37,6 +41,8 @@ export class Wine {
       SSH_AUTH_SOCK: undefined,
       XDG_CONFIG_HOME: undefined,
       NODE_COMPILE_CACHE: undefined,
+      // Unlike an argument, the variable also reaches the demo's thread.
+      NODE_OPTIONS: `--require ${JSON.stringify(windowsPath(POLYFILLS))}`,
       WINEPREFIX: join(home, 'prefix'),
       WINEPATH: windowsPath(bin),
       WINEDEBUG: '-all',
