@@ -1,55 +1,34 @@
 /**
  * Saves files of the app's settings: only one process writes at a time, and a failure becomes a sentence for the user.
  */
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { appendLine } from '../../agent/os/durable-file.ts';
 import { messageOf } from '../../agent/core/result.ts';
 
-/**
- * A lock that is older than this was left behind, because no write takes that long: its process has ended, or ran on another
- * machine that crashed. Milliseconds.
- */
-const LEFT_BEHIND_MS = 10_000;
-const POLL_MS = 10;
-const pause = new Int32Array(new SharedArrayBuffer(4));
+/** This empty file stays in its folder, because two processes could not safely remove it. */
+const LOCK_FILE = '.lock';
+const LOCK_TIMEOUT_MS = 10_000;
+const lockedFolders = new Set<string>();
 
-/** Runs the work while no other process changes this file in the same way: two apps may share their settings. */
+/**
+ * Runs the work while no other process changes a file of this folder in the same way: two apps may share their settings. SQLite
+ * takes a lock of the kernel, which ends with its process.
+ */
 export function oneAtATime<T>(file: string, work: () => T): T {
-  const lock = `${file}.lock`;
-  while (!take(lock)) {
-    if (isLeftBehind(lock)) rmSync(lock, { force: true });
-    else Atomics.wait(pause, 0, 0, POLL_MS);
-  }
+  const folder = dirname(file);
+  if (lockedFolders.has(folder)) return work();
+  const lock = join(folder, LOCK_FILE);
+  // SQLite would not say why it cannot create the file.
+  appendFileSync(lock, '', { mode: 0o600 });
+  using database = new DatabaseSync(lock, { timeout: LOCK_TIMEOUT_MS });
+  database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
+  lockedFolders.add(folder);
   try {
     return work();
   } finally {
-    rmSync(lock, { force: true });
-  }
-}
-
-function take(lock: string): boolean {
-  try {
-    writeFileSync(lock, String(process.pid), { flag: 'wx', mode: 0o600 });
-    return true;
-  } catch (error) {
-    if (codeOf(error) === 'EEXIST') return false;
-    // The lock was made, but a full disk has no room for the process id.
-    if (codeOf(error) === 'ENOSPC') rmSync(lock, { force: true });
-    throw error;
-  }
-}
-
-function isLeftBehind(lock: string): boolean {
-  try {
-    if (Date.now() - statSync(lock).mtimeMs > LEFT_BEHIND_MS) return true;
-    const holder = Number(readFileSync(lock, 'utf8'));
-    // The owner of the lock has not written its process id yet.
-    if (holder === 0) return false;
-    process.kill(holder, 0);
-    return false;
-  } catch (error) {
-    return codeOf(error) === 'ESRCH';
+    lockedFolders.delete(folder);
   }
 }
 

@@ -96,7 +96,7 @@ describe('the settings', () => {
       saveSettings(join(directory, 'new'), saved, EMPTY);
       assert.deepEqual(loadSettings(join(directory, 'new')), saved);
       assert.equal(statSync(join(directory, 'new', 'hosts.json')).mode & 0o777, 0o600);
-      assert.deepEqual(readdirSync(join(directory, 'new')), ['hosts.json']);
+      assert.deepEqual(readdirSync(join(directory, 'new')).sort(), ['.lock', 'hosts.json']);
     });
   });
   test('no file means no hosts', () => {
@@ -108,7 +108,7 @@ describe('the settings', () => {
       writeFileSync(join(directory, 'hosts.json'), JSON.stringify({ version: 1, hosts }));
       assert.deepEqual(settingsIn(directory).warnings, []);
       assert.deepEqual(loadSettings(directory), { hosts, marks: [], maintenance: {} });
-      assert.deepEqual(readdirSync(directory), ['hosts.json']);
+      assert.deepEqual(readdirSync(directory).sort(), ['.lock', 'hosts.json']);
     });
   });
 });

@@ -48,7 +48,7 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
       /hosts\.json could not be saved.*: no space left on device\.$/,
     );
     assert.deepEqual(saved(disk), ['old']);
-    assert.deepEqual(readdirSync(disk).sort(), ['filler', 'hosts.json']);
+    assert.deepEqual(readdirSync(disk).sort(), ['.lock', 'filler', 'hosts.json']);
     rmSync(at('filler'));
     saveSettings(disk, many, listOf('old'));
     assert.equal(saved(disk).length, 91);
@@ -152,7 +152,17 @@ describe('two apps with the same settings', () => {
       [0, null],
     ]);
     assert.equal(saved(directory).length, 80);
-    assert.deepEqual(readdirSync(directory), ['hosts.json']);
+    assert.deepEqual(readdirSync(directory).sort(), ['.lock', 'hosts.json']);
+  });
+
+  test('can save at once after one was killed while it saved', async () => {
+    const directory = mkdtempSync(join(folder, 'killed-'));
+    const script = `const { oneAtATime } = await import(process.argv[1]);
+      oneAtATime(process.argv[2], () => process.kill(process.pid, 'SIGKILL'));`;
+    const args = [import.meta.resolve('../../../electron/host/saving.ts'), join(directory, 'hosts.json')];
+    assert.deepEqual(await once(spawn(process.execPath, ['-e', script, ...args]), 'exit'), [null, 'SIGKILL']);
+    saveSettings(directory, listOf('a'), EMPTY);
+    assert.deepEqual(saved(directory), ['a']);
   });
 
   test('change and remove what is theirs', () => {
