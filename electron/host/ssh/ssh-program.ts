@@ -2,22 +2,20 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import pLimit from 'p-limit';
 import { ProgramError, runProgram, stderrOf } from '../../../agent/os/run-program.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import { type ConfigFile, stateOf } from './config-file.ts';
 import { systemKnownHosts } from './known-hosts.ts';
 import { ownAccount, resolvedTarget, type ResolvedTarget, type Settings, type SshTarget } from './target.ts';
-import { readUserConfig, resolveTarget, settingsFor, userConfigFile } from './user-config.ts';
-
-/** The settings, or why there are none. */
-type SettingsOrReason = Settings | string;
+import { readUserConfig, settingsFor, userConfigFile } from './user-config.ts';
 
 /**
  * Limits the question, because a `Match exec` runs a command of the user, and names may be looked up in the network.
  */
 const ANSWERS_WITHIN_MS = 10_000;
 /** Limits the processes, because the app may ask for hundreds of hosts when it starts. */
-const MAX_AT_ONCE = 4;
+const limit = pLimit(4);
 
 const systemConfigFile = (): string =>
   process.platform === 'win32' ? join(process.env['ProgramData'] ?? '', 'ssh', 'ssh_config') : '/etc/ssh/ssh_config';
@@ -28,30 +26,30 @@ interface Known {
   readonly config: ConfigFile;
   /** ssh may answer differently the next time although no file has changed, so the answer is not kept. */
   readonly dependsOnSurroundings: boolean;
-  readonly answers: Map<string, Promise<SettingsOrReason>>;
+  readonly answers: Map<string, Promise<Settings>>;
 }
 let known: Known | null = null;
 
-/**
- * Resolves the settings of a host. The app's own reader takes over when there is no ssh program, or when ssh refuses the
- * configuration; `notes` then say so.
- */
+/** Resolves the settings of a host, or says why they cannot be read. */
 export async function resolveWithSsh(target: SshTarget, defaultUser: string): Promise<ResolvedTarget | string> {
   const { config, dependsOnSurroundings, answers } = knownNow();
   const key = JSON.stringify([target.address, target.port, target.user]);
-  const asked = answers.get(key) ?? ask(target);
-  answers.set(key, asked);
-  const settings = await asked;
-  if (typeof settings === 'string' || dependsOnSurroundings) answers.delete(key);
-  if (typeof settings === 'string') {
-    const found = resolveTarget(target, config, defaultUser, settings);
-    if (typeof found === 'string' || found.knownHostsFiles.length > 0) return found;
-    return { ...found, knownHostsFiles: systemKnownHosts() };
+  let settings: Settings;
+  try {
+    settings = await answers.getOrInsertComputed(key, () => limit(askSsh, target));
+    if (dependsOnSurroundings) answers.delete(key);
+  } catch (error) {
+    answers.delete(key);
+    if (!(error instanceof ProgramError && error.kind === 'missing'))
+      return `ssh cannot read the SSH settings. Output of ssh: ${(stderrOf(error) || messageOf(error)).split('\n')[0] ?? ''}`;
+    if (config.sections.length > 0)
+      return 'This computer has SSH settings, but no ssh program to read them. Install the OpenSSH client.';
+    settings = new Map([['userknownhostsfile', systemKnownHosts()]]);
   }
   // ssh does not tell whether the account's own name is configured.
   const isOwnName = settings.get('user')?.[0] === ownAccount().username;
   if (!isOwnName) return resolvedTarget(target, settings, defaultUser);
-  const user = settingsFor(target, config).settings.get('user') ?? [defaultUser];
+  const user = settingsFor(target, config).get('user') ?? [defaultUser];
   return resolvedTarget(target, new Map([...settings, ['user', user]]), defaultUser);
 }
 
@@ -71,31 +69,10 @@ function knownNow(): Known {
   return known;
 }
 
-const waiting: (() => void)[] = [];
-let running = 0;
-
-async function ask(target: SshTarget): Promise<SettingsOrReason> {
-  if (running === MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
-  else running += 1;
-  try {
-    return await run(target);
-  } finally {
-    const next = waiting.shift();
-    if (next === undefined) running -= 1;
-    else next();
-  }
-}
-
-async function run({ address, port, user }: SshTarget): Promise<SettingsOrReason> {
+async function askSsh({ address, port, user }: SshTarget): Promise<Settings> {
   const entered = [...(user === '' ? [] : ['-l', user]), ...(port === 22 ? [] : ['-p', String(port)])];
   const args = ['-G', ...ownHome(), ...entered, '--', address];
-  try {
-    return parseSettings(await runProgram('ssh', args, { timeoutMs: ANSWERS_WITHIN_MS, inheritsEnv: true }));
-  } catch (error) {
-    if (error instanceof ProgramError && error.kind === 'missing')
-      return 'This machine has no ssh program, so the app reads ~/.ssh/config itself.';
-    return `ssh cannot read the SSH settings, so the app reads ~/.ssh/config itself. Output of ssh: ${(stderrOf(error) || messageOf(error)).split('\n')[0] ?? ''}`;
-  }
+  return parseSettings(await runProgram('ssh', args, { timeoutMs: ANSWERS_WITHIN_MS, inheritsEnv: true }));
 }
 
 /** ssh takes the home folder from the password database. This app, like most programs, takes it from HOME. */

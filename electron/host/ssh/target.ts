@@ -99,12 +99,7 @@ function noteUnsupported(names: readonly string[], read: (name: string) => strin
  * Values entered in the app take precedence over the settings; port 22 counts as not entered. Returns a sentence when the
  * settings make no sense.
  */
-export function resolvedTarget(
-  entered: SshTarget,
-  settings: Settings,
-  defaultUser: string,
-  notes: readonly string[] = [],
-): ResolvedTarget | string {
+export function resolvedTarget(entered: SshTarget, settings: Settings, defaultUser: string): ResolvedTarget | string {
   const all = (name: string): readonly string[] => settings.get(name) ?? [];
   const one = (name: string): string | null => {
     const value = all(name)[0] ?? '';
@@ -177,7 +172,7 @@ export function resolvedTarget(
     timeoutMs: Number.isInteger(seconds) && seconds > 0 ? seconds * 1000 : null,
     family: family === 'inet' ? 4 : family === 'inet6' ? 6 : null,
     bindAddress: one('bindaddress'),
-    notes: [...notes, ...noteUnsupported(UNSUPPORTED_FOR_LOGIN, one)],
+    notes: noteUnsupported(UNSUPPORTED_FOR_LOGIN, one),
   };
 }
 

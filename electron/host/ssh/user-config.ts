@@ -1,4 +1,7 @@
-/** Applies ~/.ssh/config as ssh(1) does, for the list of hosts in it, and on machines without the ssh program. */
+/**
+ * Reads from ~/.ssh/config what `ssh -G` does not tell: the list of hosts, and whether a value is configured or a default. It runs no
+ * `Match exec`. A login takes its settings from ssh (ssh-program.ts).
+ */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { lookupTable } from '../../../agent/core/lookup-table.ts';
@@ -45,33 +48,17 @@ export function configuredHosts(config: ConfigFile): (HostAddress & { readonly l
   });
 }
 
-export function resolveTarget(
-  target: SshTarget,
-  config: ConfigFile,
-  defaultUser = 'root',
-  note?: string,
-): ResolvedTarget | string {
-  const { settings, ignored } = settingsFor(target, config);
-  const notes =
-    ignored.length === 0
-      ? []
-      : [`The app cannot apply these settings from that file: ${[...new Set(ignored)].join(', ')}.`];
-  return resolvedTarget(target, settings, defaultUser, note === undefined ? notes : [note, ...notes]);
-}
+export const resolveTarget = (target: SshTarget, config: ConfigFile, defaultUser = 'root'): ResolvedTarget | string =>
+  resolvedTarget(target, settingsFor(target, config), defaultUser);
 
-/** The settings that the file has for a host. `ignored` are those that only the ssh program can apply. */
-export function settingsFor(
-  { address, user }: Pick<SshTarget, 'address' | 'user'>,
-  config: ConfigFile,
-): { readonly settings: Settings; readonly ignored: readonly string[] } {
+/** The settings that the file has for a host. */
+export function settingsFor({ address, user }: Pick<SshTarget, 'address' | 'user'>, config: ConfigFile): Settings {
   const settings = new Map<string, readonly string[]>();
-  const ignored: string[] = [];
   // Judge each condition once, because the settings within a section may change the value that its condition tests.
   const judged = new Map<Condition, boolean>();
   const holds = (condition: Condition): boolean => {
     if (condition.keyword === 'host') return matchesList(condition.values, address);
-    const result =
-      judged.get(condition) ??
+    return judged.getOrInsertComputed(condition, () =>
       matchHolds(condition.values, (criterion, value) => {
         const configuredUser = user !== '' ? user : (settings.get('user')?.[0] ?? ownAccount().username);
         switch (criterion) {
@@ -89,12 +76,10 @@ export function settingsFor(
           case 'localuser':
             return matchesList(value.split(','), ownAccount().username);
           default:
-            ignored.push(`Match ${criterion}`);
             return null;
         }
-      });
-    judged.set(condition, result);
-    return result;
+      }),
+    );
   };
   for (const section of config.sections) {
     if (!section.conditions.every(holds)) continue;
@@ -105,8 +90,7 @@ export function settingsFor(
       else if (!settings.has(keyword) && !settings.has(OTHER_WAY[keyword] ?? '')) settings.set(keyword, value);
     }
   }
-  if (/^(?:yes|always)$/.test(settings.get('canonicalizehostname')?.[0] ?? '')) ignored.push('CanonicalizeHostname');
-  return { settings, ignored };
+  return settings;
 }
 
 /** Settings that may occur several times. Of all others, the first occurrence counts. */

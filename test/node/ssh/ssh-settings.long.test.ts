@@ -231,30 +231,23 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     for (const one of opened) one.close();
   });
 
-  test('without an ssh program the app reads the file itself, and names what it cannot apply', async () => {
+  test('settings without an ssh program are refused with the cause', async () => {
     const before = process.env['PATH'];
     process.env['PATH'] = at('nowhere');
     try {
-      configure(`IdentityFile ${at('id')}`, 'Match exec "true"', '  Port 1');
-      (await connected('barn')).close();
-      configure('IdentityFile none', 'Match exec "true"', '  Port 1');
+      configure(`IdentityFile ${at('id')}`, '# no ssh');
       const opened = await open('barn');
-      assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
-      assert.match(
-        opened.error.reason,
-        /has no ssh program.* The app cannot apply these settings from that file: Match exec/,
-      );
+      assert.ok(!opened.ok && opened.error.kind === 'unreachable', JSON.stringify(opened));
+      assert.match(opened.error.reason, /no ssh program to read them\. Install the OpenSSH client\./);
     } finally {
       process.env['PATH'] = before;
     }
   });
 
-  test('with a line that ssh refuses the app reads the file itself, and a failure names the line', async () => {
+  test('a line that ssh refuses is named', async () => {
     configure(`IdentityFile ${at('id')}`, 'IdentityFiel x');
-    (await connected('barn')).close();
-    configure('IdentityFile none', 'IdentityFiel x');
     const opened = await open('barn');
-    assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
+    assert.ok(!opened.ok && opened.error.kind === 'unreachable', JSON.stringify(opened));
     assert.match(opened.error.reason, /Output of ssh: .*config: line 2: Bad configuration option: identityfiel/);
   });
 

@@ -95,10 +95,9 @@ describe('~/.ssh/config', () => {
     );
     assert.deepEqual(found, ['pve1: U@10.0.0.1 through gate', 'pve2: U@10.0.0.1 through gate', 'gate: U@gate:2200']);
   });
-  test('our reader never runs a Match exec, and says so', () => {
+  test('our reader never runs a Match exec', () => {
     const found = resolved('Match exec "exit 0"\n  HostName evil\n');
     assert.equal(found.address, 'pve1');
-    assert.match(found.notes.join(), /cannot apply these settings from that file: Match exec/);
   });
   test('names with characters for a shell are refused', () => {
     for (const address of ['a;b', '$(id)', '-oProxyCommand=x', 'a b', 'a`b`']) {
@@ -175,7 +174,7 @@ Match all
       const theirs = parseSettings(
         execFileSync('ssh', ['-G', '-F', file, address], { encoding: 'utf8', stdio: 'pipe' }),
       );
-      const { settings } = settingsFor({ address, user: '' }, readUserConfig(file));
+      const settings = settingsFor({ address, user: '' }, readUserConfig(file));
       const withDefaults = new Map([
         ['hostname', [address.toLowerCase()]],
         ['port', ['22']],
@@ -189,8 +188,7 @@ Match all
   }
 
   test('a changed file is read again', () => {
-    const port = (): unknown =>
-      settingsFor({ address: 'mill', user: '' }, readUserConfig(file)).settings.get('port')?.[0];
+    const port = (): unknown => settingsFor({ address: 'mill', user: '' }, readUserConfig(file)).get('port')?.[0];
     assert.equal(port(), '1010');
     writeFileSync(join(home, 'config.d/05-new'), 'Host mill\n  Port 1005\n');
     assert.equal(port(), '1005');

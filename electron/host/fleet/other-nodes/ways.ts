@@ -50,7 +50,7 @@ export function waysTo(name: string, places: readonly string[], first: FirstNode
   const aliases = configuredHosts(config)
     .map(({ address }) => address)
     .filter((alias) => {
-      const leadsTo = settingsFor({ address: alias, user: '' }, config).settings.get('hostname')?.[0] ?? alias;
+      const leadsTo = settingsFor({ address: alias, user: '' }, config).get('hostname')?.[0] ?? alias;
       return alias === name || places.includes(leadsTo);
     });
   // The name of a node is tried only where the first one is reached by its own: pve1.example.org suggests pve2.example.org.
@@ -59,7 +59,7 @@ export function waysTo(name: string, places: readonly string[], first: FirstNode
   const at = (address: string, jump: string | null): HostAddress[] => {
     // The cluster names the address, and known_hosts would take these signs for a pattern that covers other hosts.
     if (/[*?!,]/.test(address)) return [];
-    const { settings } = settingsFor({ address, user: '' }, config);
+    const settings = settingsFor({ address, user: '' }, config);
     const isAlias = aliases.includes(address);
     const hasOwnRoute = settings.has('proxyjump') || settings.has('proxycommand');
     const route = jump ?? (hasOwnRoute ? '' : resolved.jumps.map(jumpWords).join(','));
