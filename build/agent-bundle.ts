@@ -10,6 +10,7 @@
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
+import pLimit from 'p-limit';
 import { messageOf } from '../agent/core/result.ts';
 import { ARCHES, buildRuntime, readLock, runtimeId, type Arch } from './agent-runtime.ts';
 import { isIntact, type Archive } from './archive.ts';
@@ -40,16 +41,14 @@ export const agentDirectory = join(ownOutput, 'agent');
  * One build at a time in this process. Another process may build too: it writes the same bytes and renames them into
  * place.
  */
-let queue: Promise<unknown> = Promise.resolve();
+const inTurn = pLimit(1);
 
 /**
  * Builds the missing and outdated archives for these architectures, and resolves to their directory. When nothing has changed it
  * takes well under a second.
  */
 export function buildAgentBundle(arches: readonly Arch[], directory = agentDirectory): Promise<string> {
-  const result = queue.then(() => bundle(arches, directory));
-  queue = result.catch(() => undefined);
-  return result;
+  return inTurn(bundle, arches, directory);
 }
 
 async function bundle(arches: readonly Arch[], directory: string): Promise<string> {

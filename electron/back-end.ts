@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import { app, safeStorage, type BrowserWindow } from 'electron';
+import pLimit from 'p-limit';
 import { runProgram } from '../agent/os/run-program.ts';
 import { systemKeychain } from './desktop.ts';
 import { notifyOfHealth } from './health-alerts.ts';
@@ -55,11 +56,6 @@ function fetchByBuilder(): FetchRuntime | undefined {
   const builder = app.commandLine.getSwitchValue('agent-builder');
   if (node === '' || builder === '') return undefined;
   // Each build writes the manifest, so two at once would lose a runtime.
-  let last: Promise<unknown> = Promise.resolve();
-  return (arch) => {
-    const build = (): Promise<string> =>
-      runProgram(node, [builder, arch], { inheritsEnv: true, timeoutMs: FETCH_WITHIN_MS });
-    last = last.then(build, build);
-    return last;
-  };
+  const inTurn = pLimit(1);
+  return (arch) => inTurn(() => runProgram(node, [builder, arch], { inheritsEnv: true, timeoutMs: FETCH_WITHIN_MS }));
 }

@@ -1,9 +1,7 @@
-/** Recognizes UTF-16, which PowerShell's `>` writes, by its byte order mark or its zero bytes. Pure. */
+/** Decodes text as browsers do: UTF-8, unless a byte order mark says UTF-16, which PowerShell's `>` writes. Pure. */
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 
-export function detectEncoding([first, second, third, fourth]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && fourth === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && third === 0)) return 'utf-16be';
-  return 'utf-8';
-}
+export const decoderFor = (start: Uint8Array, { fatal = false } = {}): InstanceType<typeof TextDecoder> =>
+  new TextDecoder(getBOMEncoding(start) ?? 'utf-8', { fatal });
 
-export const decodeText = (bytes: Uint8Array): string => new TextDecoder(detectEncoding(bytes)).decode(bytes);
+export const decodeText = (bytes: Uint8Array): string => decoderFor(bytes).decode(bytes);

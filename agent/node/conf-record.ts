@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import pLimit from 'p-limit';
 import { ENGINES } from '../core/conf/engines.ts';
 import { remembered } from '../core/conf/index.ts';
 import type { NodeLayout } from '../os/layout.ts';
@@ -104,18 +105,15 @@ export interface StoredRecord {
 
 export function storedRecord(layout: Pick<NodeLayout, 'home'>): StoredRecord {
   const read = (): ConfRecord => readConfRecord(layout);
-  let last: Promise<void> = Promise.resolve();
+  const inTurn = pLimit(1);
   return {
     read,
-    change: (next) => {
-      const changed = last.then(async () => {
+    change: (next) =>
+      inTurn(async () => {
         const present = read();
         const wanted = next(present);
         if (wanted !== present) await replaceFileLater(recordFile(layout), textOf(wanted), MODE);
-      });
-      last = changed.catch(() => undefined);
-      return changed;
-    },
+      }),
   };
 }
 

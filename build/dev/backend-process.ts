@@ -2,6 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import type { RendererChannel } from '../../electron/host/renderer-channel.ts';
 import type { FromBackend, ToBackend } from './backend-messages.ts';
 
@@ -18,7 +19,7 @@ export class BackendProcess {
   #lastPage = 0;
   #child: ChildProcess | null = null;
   /** Starts and stops run one at a time, so that two processes never share the settings or the debugger's port. */
-  #queue = Promise.resolve();
+  readonly #queue = pLimit(1);
 
   constructor(options: BackendOptions) {
     this.#options = options;
@@ -38,12 +39,11 @@ export class BackendProcess {
 
   /** Starts the back end, after stopping a running one. */
   restart(): void {
-    this.#queue = this.#queue.then(() => this.#kill()).then(() => this.#start());
+    void this.#queue(() => this.#kill().then(() => this.#start()));
   }
 
   stop(): Promise<void> {
-    this.#queue = this.#queue.then(() => this.#kill());
-    return this.#queue;
+    return this.#queue(() => this.#kill());
   }
 
   #start(): void {

@@ -1,6 +1,7 @@
 /** The thread in which the machines of the demo run. build/demo.ts bundles it. */
 import { posix } from 'node:path';
 import { parentPort } from 'node:worker_threads';
+import pLimit from 'p-limit';
 import { model, newConf, parse } from '../../agent/core/conf/index.ts';
 import { newAuthkey } from '../../agent/os/authkey.ts';
 import { messageOf } from '../../agent/core/result.ts';
@@ -187,8 +188,8 @@ async function begin(): Promise<void> {
   await playPastDay(stage);
   for (const machine of machines.values()) machine.boot();
   // The app's messages queue up in the port during the past day. This listener now handles them in order.
-  let obeyed = Promise.resolve();
-  parentPort?.on('message', (order: Order) => (obeyed = obeyed.then(() => obey(order)).catch(trace)));
+  const inTurn = pLimit(1);
+  parentPort?.on('message', (order: Order) => void inTurn(obey, order).catch(trace));
 }
 
 begin().catch((error: unknown) =>

@@ -2,6 +2,7 @@
  * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and rolls back by its own clock unless the
  * change is confirmed. Between changes it follows the files that somebody writes into /etc/pve.
  */
+import pLimit from 'p-limit';
 import { CLUSTER_FILE, guestOfFile, hostFile } from '../../core/firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../core/firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../os/network-addresses.ts';
@@ -59,7 +60,7 @@ const NOTHING_FOUND: Judged = { refusal: null, warnings: [], flows: [], names: [
 export class FirewallPart implements Part {
   readonly #ports: FirewallPartPorts;
   /** Makes the clock and the follower wait for each other, so that only one of them changes the rules. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #alone = pLimit(1);
   #isTicking = false;
   #triesAgainAt = 0;
   #said = '';
@@ -73,12 +74,6 @@ export class FirewallPart implements Part {
 
   constructor(ports: FirewallPartPorts) {
     this.#ports = ports;
-  }
-
-  #alone<T>(work: () => Promise<T>): Promise<T> {
-    const next = this.#last.then(work, work);
-    this.#last = next.catch(() => undefined);
-    return next;
   }
 
   /** To be called once, before `tick`. */

@@ -38,9 +38,8 @@ export function offerOf(names: readonly string[], wanted: string): string {
 const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 
 /** "pve1, pve2 and pve3" */
-export function listed(names: readonly string[]): string {
-  const last = names.at(-1) ?? '';
-  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`;
-}
+export const listed = (names: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
+  // American English would put a comma before the conjunction.
+  new Intl.ListFormat('en-GB', { type: conjunction === 'and' ? 'conjunction' : 'disjunction' }).format(names);
 
 export const listNames = (nodes: readonly { readonly name: string }[]): string => listed(nodes.map(({ name }) => name));

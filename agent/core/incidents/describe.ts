@@ -6,16 +6,8 @@ import { withoutSecrets } from '../tool-output/secrets.ts';
 import type { Entry } from './log-file.ts';
 import { recoveries } from './recoveries.ts';
 import { RingStates } from './ring-states.ts';
-import {
-  causesOf,
-  chainOf,
-  hasLines,
-  lasted,
-  listed,
-  type Clause,
-  type Episode,
-  type Reason,
-} from './rules/episode.ts';
+import { listed } from '../conf/named-node.ts';
+import { causesOf, chainOf, hasLines, lasted, type Clause, type Episode, type Reason } from './rules/episode.ts';
 import { ordersOn } from './rules/fencing.ts';
 import { isBlocked } from './rules/hangs.ts';
 import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';

@@ -1,6 +1,7 @@
 /** Orders the clauses of an incident by their times. No other file joins clauses with "then". */
 import { capitalizeCommonWord, lowerCommonWord } from '../typography.ts';
-import { listed, type Clause, type Episode, type Reason } from './rules/episode.ts';
+import { listed } from '../conf/named-node.ts';
+import { type Clause, type Episode, type Reason } from './rules/episode.ts';
 import { byTime } from './timeline/by-time.ts';
 
 type Step = { readonly timeMs: number; text: string };

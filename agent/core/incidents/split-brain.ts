@@ -1,7 +1,8 @@
 /** Finds out whether two partitions had quorum at the same time, and whose changes to /etc/pve the merge set aside. */
 import type { Entry } from './log-file.ts';
 import type { RingStates } from './ring-states.ts';
-import { causesOf, hasLines, listed, writersOf, type Clause, type Episode } from './rules/episode.ts';
+import { listed } from '../conf/named-node.ts';
+import { causesOf, hasLines, writersOf, type Clause, type Episode } from './rules/episode.ts';
 import { distinct, firstFrom, lastBefore, within } from './timeline/by-time.ts';
 import { isStart, type Rings, type View } from './timeline/splits.ts';
 import type { Timeline } from './timeline/timeline.ts';

@@ -5,7 +5,7 @@
 import { createTarDecoder } from 'modern-tar';
 import { messageOf } from '../result.ts';
 import { withoutFullStop } from '../typography.ts';
-import { chunksOf, type Chunks } from './gunzip.ts';
+import type { Chunks } from './gunzip.ts';
 import { KERNEL_TABLES, HEAD_BYTES, kindOf, MAX_FILES } from './packing.ts';
 
 export interface SavedFile {
@@ -127,7 +127,7 @@ async function* unpacked(packing: Exclude<Packing, 'bzip2'>, chunks: Stream): As
   if (packing === 'xz') {
     // Node sees no named export in this CommonJS bundle.
     const { default: xz } = await import('xz-decompress');
-    yield* chunksOf(new xz.XzReadableStream(streamOf(chunks)));
+    yield* new xz.XzReadableStream(streamOf(chunks));
   } else {
     const out: Uint8Array[] = [];
     let size = 0;
@@ -152,7 +152,7 @@ async function* unpacked(packing: Exclude<Packing, 'bzip2'>, chunks: Stream): As
 }
 
 async function* filesOfTar(chunks: Stream, writtenMs: number): AsyncGenerator<SavedFile> {
-  for await (const { body, header } of chunksOf(streamOf(chunks).pipeThrough(createTarDecoder({ strict: true })))) {
+  for await (const { body, header } of streamOf(chunks).pipeThrough(createTarDecoder({ strict: true }))) {
     if (header.size > MAX_UNPACKED) throw new TooLarge(`contains a file larger than ${MAX_UNPACKED / 1024 / MIB} GiB`);
     const reader = body.getReader();
     const read = async function* (): AsyncGenerator<Uint8Array> {

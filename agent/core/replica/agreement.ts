@@ -25,7 +25,6 @@ import { chooseLeader } from './choose-leader.ts';
 import {
   GENERATION,
   PartAssembler,
-  toHex,
   type HelloMessage,
   type PromiseMessage,
   type ProvenanceMessage,
@@ -138,7 +137,7 @@ export class Agreement {
       out.integer(session);
       out.integer(count);
     }
-    this.tag = toHex(hash(out.done()).subarray(0, TAG_BYTES));
+    this.tag = hash(out.done()).subarray(0, TAG_BYTES).toHex();
     return true;
   }
 

@@ -151,32 +151,18 @@ export const GENERATION = { oldest: 6, newest: 7 } as const;
 export const DIRECT_ACKS = 7;
 const TAG_BYTES = 16;
 
-/** Tables, because every message has a tag in hexadecimal digits, and parseInt and toString are slow. */
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
-const BYTES = new Map(HEX.map((hex, byte) => [hex, byte]));
-export function toHex(bytes: Uint8Array): string {
-  let hex = '';
-  for (const byte of bytes) hex += HEX[byte];
-  return hex;
-}
-function fromHex(hex: string): Uint8Array {
-  const bytes = new Uint8Array(hex.length / 2);
-  for (let at = 0; at < bytes.length; at += 1) bytes[at] = BYTES.get(hex.slice(at * 2, at * 2 + 2)) ?? 0;
-  return bytes;
-}
-
 /** The tag that was converted last. Every message has the tag of the present view, so that it is mostly the same. */
 let last: { readonly tag: string; readonly bytes: Uint8Array } = { tag: '', bytes: new Uint8Array() };
 
 const roundId = {
   tag: {
     write: (out: ByteWriter, tag: string) => {
-      if (tag !== last.tag) last = { tag, bytes: fromHex(tag) };
+      if (tag !== last.tag) last = { tag, bytes: Uint8Array.fromHex(tag) };
       out.raw(last.bytes);
     },
     read: (input: ByteReader) => {
       const bytes = input.raw(TAG_BYTES);
-      if (!sameBytes(bytes, last.bytes)) last = { tag: toHex(bytes), bytes: bytes.slice() };
+      if (!sameBytes(bytes, last.bytes)) last = { tag: bytes.toHex(), bytes: bytes.slice() };
       return last.tag;
     },
   },

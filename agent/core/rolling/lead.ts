@@ -2,6 +2,7 @@
  * Plans and leads a run through the ports of one kind of cluster. It has no clock, file or connection of its own, so a node's agent
  * and the app can both run it.
  */
+import pLimit from 'p-limit';
 import { err, messageOf } from '../result.ts';
 import { withFullStop } from '../typography.ts';
 import { Inquiry, keyOf, type InquiryReply, type Question, type SeenCluster } from './facts.ts';
@@ -36,15 +37,12 @@ async function withAnswers(
   questions: readonly Question[],
 ): Promise<SeenCluster> {
   const answers = new Map(seen.answers);
-  const left = [...questions];
-  const askOn = async (): Promise<void> => {
-    for (let question = left.shift(); question !== undefined; question = left.shift())
-      answers.set(
-        keyOf(question),
-        await observer.ask(question).catch((error: unknown) => err(withFullStop(messageOf(error)))),
-      );
+  const limit = pLimit(QUESTIONS_AT_ONCE);
+  const ask = async (question: Question): Promise<void> => {
+    const answer = await observer.ask(question).catch((error: unknown) => err(withFullStop(messageOf(error))));
+    answers.set(keyOf(question), answer);
   };
-  await Promise.all(Array.from({ length: QUESTIONS_AT_ONCE }, askOn));
+  await Promise.all(questions.map((question) => limit(ask, question)));
   return { ...seen, answers };
 }
 

@@ -1,6 +1,6 @@
 /** Packs a tar archive as a stream, with what browsers and Node both have. */
 import { createTarPacker } from 'modern-tar';
-import { chunksOf, type Chunks } from '../intake/gunzip.ts';
+import type { Chunks } from '../intake/gunzip.ts';
 
 export interface PackedFile {
   /** With forward slashes. */
@@ -33,6 +33,6 @@ export function packed(folder: string, files: readonly PackedFile[], nowMs: numb
   };
   add().catch((error: unknown) => controller.error(error));
   const gzip = new CompressionStream('gzip');
-  void fill(gzip.writable, chunksOf(readable));
-  return chunksOf<Uint8Array>(gzip.readable);
+  void fill(gzip.writable, readable);
+  return gzip.readable;
 }

@@ -79,7 +79,7 @@ async function ask(
   const script = askScript(Object.entries(commands).map(question), mark, seconds);
   const decoder = new TextDecoder();
   let text = '';
-  for await (const chunk of gunzipped([await run(`cd /\n(${script}) 2>/dev/null | gzip -1`)]))
+  for await (const chunk of gunzipped(await run(`cd /\n(${script}) 2>/dev/null | gzip -1`)))
     text += decoder.decode(chunk, { stream: true });
   return readSections(text, mark);
 }

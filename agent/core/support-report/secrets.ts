@@ -44,7 +44,7 @@ export class SecretFilter {
         }
       });
     const values = [...this.#known].sort((a, b) => b.length - a.length);
-    const choice = values.map((one) => one.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|');
+    const choice = values.map(RegExp.escape).join('|');
     // The fraction of a second may equal a password of digits.
     this.#knownPattern =
       choice === '' ? null : new RegExp(`(?<![A-Za-z0-9]|:\\d\\d\\.)(?:${choice})(?![A-Za-z0-9])`, 'g');

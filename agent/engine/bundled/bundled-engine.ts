@@ -1,4 +1,5 @@
 /** The bundled engine: connects ring, groups, votes and sockets with the clock, the disk and the clients. */
+import pLimit from 'p-limit';
 import { counted } from '../../core/counted.ts';
 import { performance } from 'node:perf_hooks';
 import { randomBytes } from 'node:crypto';
@@ -93,7 +94,7 @@ export class BundledEngine {
   #members: readonly NodeId[] = [];
   /** Members of the transitional configuration. */
   #along: readonly NodeId[] = [];
-  #reloading: Promise<unknown> = Promise.resolve();
+  readonly #reloads = pLimit(1);
   readonly #alarm: Alarm;
   #endShow: (() => void) | null = null;
   #isReleased = false;
@@ -479,9 +480,7 @@ export class BundledEngine {
 
   /** One reload at a time: two that overlap could mix their settings. */
   #reload(): Promise<ReloadReport> {
-    const reloaded = this.#reloading.then(() => this.#load());
-    this.#reloading = reloaded.catch(() => undefined);
-    return reloaded;
+    return this.#reloads(() => this.#load());
   }
 
   /** Rejects with ConfRefused or a sentence, and then changes nothing. */

@@ -3,6 +3,7 @@
  * again whenever that fails. Groups outlive a restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { LinkReading } from '../../core/health/link-history/reading.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -53,7 +54,7 @@ export class RestartingEngine implements GroupEngine {
   readonly #groups = new Map<string, JoinedGroup>();
   #running: BundledEngine | null = null;
   /** Starts and stops follow each other. */
-  #changes: Promise<void> = Promise.resolve();
+  readonly #changes = pLimit(1);
   #wanted = false;
   /** True from a failed start until a start succeeds. `pvecm status` therefore shows the error also while the next start runs. */
   #hasFailed = false;
@@ -96,9 +97,7 @@ export class RestartingEngine implements GroupEngine {
   #change(change: () => Promise<void>): Promise<void> {
     clearTimeout(this.#retry ?? undefined);
     this.#retry = null;
-    const changed = this.#changes.then(change);
-    this.#changes = changed.catch(() => undefined);
-    return changed;
+    return this.#changes(change);
   }
 
   async #begin(): Promise<void> {

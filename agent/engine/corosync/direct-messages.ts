@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import * as z from 'zod/mini';
+import pLimit from 'p-limit';
 import { ACK_PORT, bundledLinks, model, parse } from '../../core/conf/index.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { openAlarm } from '../../os/poll-loop.ts';
@@ -45,7 +46,7 @@ export class DirectMessages {
   readonly #sockets: Datagrams;
   /** The links that have a socket. None has without a key. */
   #links: readonly number[] = [];
-  #configuring: Promise<void> = Promise.resolve();
+  readonly #configuring = pLimit(1);
   #unreached = '';
   #blocked: string | null = null;
   #isClosed = false;
@@ -61,7 +62,7 @@ export class DirectMessages {
 
   /** Takes the addresses and the key of the present corosync.conf. Without sockets, no member is reached, and writes are only slower. */
   configure(): void {
-    this.#configuring = this.#configuring.then(() => this.#open()).catch(() => this.#closeSockets());
+    void this.#configuring(() => this.#open().catch(() => this.#closeSockets()));
   }
 
   view({ members, joined }: View): void {

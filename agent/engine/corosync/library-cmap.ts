@@ -1,5 +1,6 @@
 /** libcmap 4 (cmap.h): Corosync's configuration and statistics as keys and values. */
 import type koffiModule from 'koffi';
+import pLimit from 'p-limit';
 import { CS, onThread, type Handle, type Library, type Opened } from './corosync-calls.ts';
 
 type Koffi = typeof koffiModule;
@@ -56,7 +57,7 @@ export function cmapOf(koffi: Koffi, library: Library): Cmap {
         'cmap_notify_fn *',
       );
       const track = (key: string, how: number): number => trackAdd(own, key, how, notify, null, [0n]) as number;
-      let reading: Promise<unknown> = Promise.resolve();
+      const inTurn = pLimit(1);
       let closed = false;
       const read = async (keys: readonly string[]): Promise<ReadonlyMap<string, string>> => {
         const found = new Map<string, string>();
@@ -77,7 +78,7 @@ export function cmapOf(koffi: Koffi, library: Library): Cmap {
         close: () => {
           closed = true;
           // A call on another thread may still use the connection.
-          void reading.finally(() => {
+          void inTurn(() => {
             finalize(own);
             koffi.unregister(notify);
           });
@@ -94,11 +95,7 @@ export function cmapOf(koffi: Koffi, library: Library): Cmap {
           return cmapText(value, type[0], Number(length[0]));
         },
         set: (key, text) => setString(own, key, text) as number,
-        values: (keys) => {
-          const next = reading.then(() => read(keys));
-          reading = next.catch(() => undefined);
-          return next;
-        },
+        values: (keys) => inTurn(read, keys),
       };
     },
   };

@@ -6,6 +6,7 @@ import { createHash, createHmac } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { stateOf } from './config-file.ts';
 import { matchesList } from './patterns.ts';
 
@@ -191,12 +192,12 @@ function recordsAtOnce(files: readonly KnownHostsFile[], hostEntry: string, key?
   });
 }
 
-let lastSearch: Promise<void> = Promise.resolve();
+const inTurn = pLimit(1);
 
 /** Searches the hashed names for one host after the other, in pieces, so that the app can work in between. */
 function searchHashed({ hashed, unhashed }: KnownHostsFile, hostEntry: string): Promise<void> {
   if (hashed.length <= FEW_NAMES || unhashed.has(hostEntry)) return Promise.resolve();
-  lastSearch = lastSearch.then(async () => {
+  return inTurn(async () => {
     const found: KnownHostLine[] = [];
     for (let at = 0; at < hashed.length && !unhashed.has(hostEntry); at += FEW_NAMES) {
       found.push(...hashed.slice(at, at + FEW_NAMES).filter((line) => hashMatches(line, hostEntry)));
@@ -204,7 +205,6 @@ function searchHashed({ hashed, unhashed }: KnownHostsFile, hostEntry: string): 
     }
     if (!unhashed.has(hostEntry)) unhashed.set(hostEntry, found);
   });
-  return lastSearch;
 }
 
 /** The known_hosts line for a key, without a line end. */

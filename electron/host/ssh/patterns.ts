@@ -3,13 +3,14 @@ const compiled = new Map<string, RegExp>();
 
 function matchesPattern(pattern: string, name: string): boolean {
   if (!pattern.includes('*') && !pattern.includes('?')) return pattern === name;
-  let expression = compiled.get(pattern);
-  if (expression === undefined) {
-    const escaped = pattern.replace(/[.+^${}()|[\]\\]/g, '\\$&');
-    expression = new RegExp(`^${escaped.replace(/\*+/g, '.*').replace(/\?/g, '.')}$`, 's');
-    compiled.set(pattern, expression);
-  }
-  return expression.test(name);
+  const compile = (): RegExp =>
+    new RegExp(
+      `^${RegExp.escape(pattern)
+        .replace(/(?:\\\*)+/g, '.*')
+        .replaceAll('\\?', '.')}$`,
+      's',
+    );
+  return compiled.getOrInsertComputed(pattern, compile).test(name);
 }
 
 /** A negated pattern that matches refuses the name, whatever the others say. */

@@ -155,8 +155,6 @@ export function regexSource(pattern: string, isExtended: boolean): string {
   });
 }
 
-export const literally = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-
 /** Carries out the escapes of printf(1). A number stands for a byte. */
 export function unescaped(text: string): Buffer {
   const letters: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f', '\\': '\\' };

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { packTar, unpackTar, type TarEntry } from 'modern-tar';
 import type { Computer } from '../machine/place.ts';
 import { loadOf, type SimulatedProcess } from '../machine/process.ts';
-import { absolute, literally, namesIn, optionsOf, readFile, readImage, writeFile } from './call.ts';
+import { absolute, namesIn, optionsOf, readFile, readImage, writeFile } from './call.ts';
 import type { Call, Program } from './call.ts';
 import { changeImage } from './images.ts';
 import { printLines } from './text-tools.ts';
@@ -34,7 +34,7 @@ export async function containerTemplate(): Promise<Buffer> {
 async function packed(call: Call, folder: string, excluded: readonly string[] = []): Promise<Buffer> {
   const { files } = call.computer.disk;
   const patterns = excluded.map(
-    (glob) => new RegExp(`(^|/)${literally(glob).replaceAll('\\*', '.*').replaceAll('\\?', '.')}$`),
+    (glob) => new RegExp(`(^|/)${RegExp.escape(glob).replaceAll('\\*', '.*').replaceAll('\\?', '.')}$`),
   );
   const below = (parent: string): TarEntry[] =>
     namesIn(call, posix.join(folder, parent)).flatMap((own) => {

@@ -4,7 +4,6 @@ import type { IFs } from 'memfs';
 import { imageBytes, imageIn } from '../machine/disk.ts';
 import {
   absolute,
-  literally,
   namesIn,
   onFile,
   optionsOf,
@@ -116,7 +115,7 @@ const find: Program = async (call) => {
     const value = next();
     if (word === '-type') return (path) => fileFields(call, path, true)['y'] === value;
     if (word === '-name')
-      return (path) => new RegExp(`^${literally(value).replaceAll('\\*', '.*')}$`).test(posix.basename(path));
+      return (path) => new RegExp(`^${RegExp.escape(value).replaceAll('\\*', '.*')}$`).test(posix.basename(path));
     if (word === '-mindepth' || word === '-maxdepth') depths[word] = Number(value);
     else if (word !== '-printf') throw new Error(`the simulated program lacks the option ${word}`);
     return (path) => {

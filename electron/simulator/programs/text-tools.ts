@@ -3,7 +3,6 @@ import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import {
-  literally,
   namesIn,
   optionsOf,
   readFile,
@@ -74,7 +73,7 @@ const printf: Program = ({ args: [format = '', ...values], stdout }) => {
 const grep: Program = async (call) => {
   const { has, value, words } = optionsOf(call, 'a c E F h H i m: o q R s v w x');
   const [pattern = '', ...named] = words;
-  const either = pattern.split('\n').map((one) => (has('F') ? literally(one) : regexSource(one, has('E'))));
+  const either = pattern.split('\n').map((one) => (has('F') ? RegExp.escape(one) : regexSource(one, has('E'))));
   const [before, after] = has('x') ? ['^', '$'] : has('w') ? ['(?<!\\w)', '(?!\\w)'] : ['', ''];
   const wanted = new RegExp(`${before}(?:${either.join('|')})${after}`, has('i') ? 'gi' : 'g');
   const below = (path: string): string[] =>

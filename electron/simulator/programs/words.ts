@@ -1,6 +1,6 @@
 /** Expands the words of a shell command: parameters, commands, arithmetic, fields and paths (POSIX, "Word Expansions"). */
 import type { ArithmeticExpression, ParameterExpansionPart, ParsedScript, Word, WordPart } from 'unbash';
-import { literally, namesIn, regexSource, statOrNull, type Call } from './call.ts';
+import { namesIn, regexSource, statOrNull, type Call } from './call.ts';
 
 export interface Scope extends Pick<Call, 'computer' | 'cwd' | 'process'> {
   readonly variables: Map<string, string>;
@@ -44,7 +44,7 @@ export async function fieldsOf(scope: Scope, words: readonly Word[]): Promise<st
 }
 
 function sourceOf({ kind, text }: Piece): string {
-  if (kind !== 'glob') return literally(text);
+  if (kind !== 'glob') return RegExp.escape(text);
   return text === '*' ? '.*' : text === '?' ? '.' : regexSource(text.replace(/^\[!/, '[^'), true);
 }
 

@@ -4,7 +4,6 @@ import { ref } from 'vue';
 import type { NamedText } from '../../../agent/core/intake/reports.ts';
 import type { CaptureFile, ClusterView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
-import { base64Of } from '../../shared/connection/decode.ts';
 import { captureOf } from '../../shared/routing/address.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
@@ -25,7 +24,7 @@ export const isOpening = ref(false);
 
 async function compress({ name, text }: NamedText): Promise<CaptureFile & { readonly gzip: string }> {
   const packed = await new Response(new Blob([text]).stream().pipeThrough(new CompressionStream('gzip'))).arrayBuffer();
-  return { name, gzip: base64Of(new Uint8Array(packed)) };
+  return { name, gzip: new Uint8Array(packed).toBase64() };
 }
 
 /** Resolves to the id of the cluster. `addTo`: the id of a partial capture. Rejects with an Error for the user. */

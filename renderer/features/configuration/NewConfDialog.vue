@@ -29,7 +29,7 @@ const form = reactive({
 });
 const emptyForm = JSON.stringify(form);
 // crypto.randomUUID is missing on pages that are served without TLS.
-const uuid = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
+const uuid = crypto.getRandomValues(new Uint8Array(16)).toHex();
 const generated = computed(() => generateConf(form, uuid));
 const filled = computed(() => fillAddresses(form));
 

@@ -4,6 +4,7 @@ import { Terminal, type ITheme } from '@xterm/xterm';
 import '@xterm/xterm/css/xterm.css';
 import { RotateCw } from '@lucide/vue';
 import { nextTick, onBeforeUnmount, onMounted, ref, useTemplateRef, watch, watchEffect } from 'vue';
+import pLimit from 'p-limit';
 import { capitalize } from '../../../agent/core/typography.ts';
 import type { ConsoleOutput } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
@@ -62,14 +63,14 @@ terminal.loadAddon(fit);
 let isGone = false;
 /** Output from before a reload holds questions of programs to the terminal, which were answered then. */
 let isReplaying = false;
-let input = Promise.resolve();
+const inTurn = pLimit(1);
 
 terminal.onData((text) => {
   if (isReplaying || tab.consoleId === null || ended.value !== null) return;
   const { consoleId } = tab;
   for (let at = 0; at < text.length; at += MAX_INPUT) {
     const part = text.slice(at, at + MAX_INPUT);
-    input = input.then(() => backend.writeConsole(consoleId, part)).catch(() => undefined);
+    inTurn(() => backend.writeConsole(consoleId, part)).catch(() => undefined);
   }
 });
 terminal.onResize(({ cols, rows }) => {

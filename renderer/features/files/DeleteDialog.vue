@@ -9,7 +9,7 @@ import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import { bytes as bytesWords, count } from '../../shared/words/time.ts';
-import { bytesOf, digestOf } from '../../shared/connection/decode.ts';
+import { digestOf } from '../../shared/connection/decode.ts';
 import { errnoWords, guestOf, NO_HISTORY } from '../../shared/words/file-words.ts';
 
 /** Names what would be lost before a file, or a folder with its contents, is deleted. */
@@ -43,7 +43,7 @@ const isEmpty = computed(() => isFolder && loss.value?.files.length === 0);
 const name = path.split('/').at(-1) ?? path;
 
 async function seenFile(file: string): Promise<Doomed> {
-  const bytes = bytesOf(await backend.readFile(hostId, file));
+  const bytes = Uint8Array.fromBase64(await backend.readFile(hostId, file));
   return { path: file, size: bytes.length, seen: await digestOf(bytes) };
 }
 

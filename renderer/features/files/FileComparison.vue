@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, defineAsyncComponent } from 'vue';
-import { bytesOf, contentsOf } from '../../shared/connection/decode.ts';
+import { contentsOf } from '../../shared/connection/decode.ts';
 import { languageOf } from '../../shared/editor/file-languages.ts';
 import Loading from '../../shared/ui/Loading.vue';
 
@@ -23,7 +23,7 @@ const DiffPane = defineAsyncComponent({
 });
 
 function decode(base64: string): string {
-  const contents = contentsOf(bytesOf(base64));
+  const contents = contentsOf(Uint8Array.fromBase64(base64));
   return contents.kind === 'text' ? contents.text : contents.dump;
 }
 const left = computed(() => decode(before));

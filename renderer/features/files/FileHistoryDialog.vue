@@ -12,7 +12,7 @@ import EmptyState from '../../shared/ui/EmptyState.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import SelectInput from '../../shared/ui/SelectInput.vue';
 import { moment } from '../../shared/words/time.ts';
-import { bytesOf, digestOf } from '../../shared/connection/decode.ts';
+import { digestOf } from '../../shared/connection/decode.ts';
 import { endWords, errnoWords, historyRows, lineWords, NO_HISTORY } from '../../shared/words/file-words.ts';
 import type { HistoryRow } from '../../shared/words/file-words.ts';
 import FileComparison from './FileComparison.vue';
@@ -101,7 +101,7 @@ async function restore(): Promise<void> {
   if (version === null || read === null) return;
   const to = isFolder.value ? version.path : path;
   await restoring.run(async () => {
-    const seen = read.now === null ? null : await digestOf(bytesOf(read.now));
+    const seen = read.now === null ? null : await digestOf(Uint8Array.fromBase64(read.now));
     const outcome = await backend.writeFile(hostId, to, read.version, seen);
     if (outcome.kind === 'refused') throw new Error(errnoWords(outcome.errno));
     if (outcome.kind === 'changed') {

@@ -7,7 +7,7 @@ import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import { bytes as bytesWords, count } from '../../shared/words/time.ts';
-import { base64Of, bytesOf, digestOf } from '../../shared/connection/decode.ts';
+import { digestOf } from '../../shared/connection/decode.ts';
 import { findFileErrors } from './file-errors.ts';
 import { entryAt } from './listings.ts';
 import { errnoWords, MAX_FILE_SIZE } from '../../shared/words/file-words.ts';
@@ -46,7 +46,8 @@ void looking.run(async () => {
         return { ...upload, fault: 'Open corosync.conf on the Configuration page instead.' };
       if (file.size > MAX_FILE_SIZE) return { ...upload, fault: errnoWords('EFBIG') };
       if (present !== null && present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
-      const seen = present === null ? null : await digestOf(bytesOf(await backend.readFile(hostId, path)));
+      const seen =
+        present === null ? null : await digestOf(Uint8Array.fromBase64(await backend.readFile(hostId, path)));
       return { ...upload, seen, fault: null, errors: await findFileErrors(hostId, path, await file.text(), onProxmox) };
     }),
   );
@@ -55,7 +56,7 @@ void looking.run(async () => {
 const send = (): Promise<boolean> =>
   sending.run(async () => {
     for (const { file, path, seen } of good.value) {
-      const contents = base64Of(new Uint8Array(await file.arrayBuffer()));
+      const contents = new Uint8Array(await file.arrayBuffer()).toBase64();
       const outcome = await backend.writeFile(hostId, path, contents, seen);
       if (outcome.kind === 'refused') throw new Error(`${path} was not uploaded. ${errnoWords(outcome.errno)}`);
       if (outcome.kind === 'changed') {

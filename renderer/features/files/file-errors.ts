@@ -3,7 +3,6 @@ import { findIgnoredLines, findNewTypes } from '../../../agent/core/guests/conf/
 import { CLUSTER_FILES, faultsOfFile, fileBehind } from '../../../agent/core/guests/conf/unreadable-files.ts';
 import { toSentence } from '../../../agent/core/typography.ts';
 import { backend } from '../../shared/connection/backend.ts';
-import { bytesOf } from '../../shared/connection/decode.ts';
 
 /** A sentence for each error of `text`. `onProxmox`: Proxmox VE reads the file, and not our agent. */
 export async function findFileErrors(
@@ -15,7 +14,7 @@ export async function findFileErrors(
   // A file that is missing counts as empty. Any other failure also stops the write that follows.
   const read = (own: string): Promise<string> =>
     backend.readFile(hostId, own).then(
-      (base64) => new TextDecoder().decode(bytesOf(base64)),
+      (base64) => new TextDecoder().decode(Uint8Array.fromBase64(base64)),
       () => '',
     );
   const behind = onProxmox ? null : fileBehind(path);

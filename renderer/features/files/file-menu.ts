@@ -6,7 +6,6 @@ import { goTo } from '../../shared/routing/route.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import { saveFile } from '../../shared/ui/save-file.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { bytesOf } from '../../shared/connection/decode.ts';
 import type { FileNode } from './listings.ts';
 
 export type FileDialog =
@@ -126,5 +125,5 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
 }
 
 async function downloadFile(hostId: string, path: string): Promise<void> {
-  saveFile(path.split('/').at(-1) ?? 'file', new Blob([bytesOf(await backend.readFile(hostId, path))]));
+  saveFile(path.split('/').at(-1) ?? 'file', new Blob([Uint8Array.fromBase64(await backend.readFile(hostId, path))]));
 }

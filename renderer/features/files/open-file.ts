@@ -6,7 +6,7 @@ import { backend } from '../../shared/connection/backend.ts';
 import { asError } from '../../shared/connection/call.ts';
 import { draftKey, type DraftText } from '../../shared/drafts/drafts.ts';
 import { useDrafts } from '../../shared/drafts/store.ts';
-import { base64OfText, bytesOf, contentsOf, digestOf, type Contents } from '../../shared/connection/decode.ts';
+import { base64OfText, contentsOf, digestOf, type Contents } from '../../shared/connection/decode.ts';
 import { errnoWords, readErrorWords } from '../../shared/words/file-words.ts';
 
 export interface FilePlace {
@@ -54,7 +54,7 @@ const NOTHING = new Uint8Array();
 const editOf = ({ text, baseDigest }: DraftText): Edit => ({ text, seen: baseDigest === '' ? null : baseDigest });
 
 async function presentOf(base64: string | null): Promise<Present> {
-  const bytes = base64 === null ? NOTHING : bytesOf(base64);
+  const bytes = base64 === null ? NOTHING : Uint8Array.fromBase64(base64);
   return { bytes, digest: base64 === null ? null : await digestOf(bytes), contents: contentsOf(bytes) };
 }
 

@@ -5,7 +5,7 @@ import { nodeOfGuestPath, whyNotRestorable, type SetAsideFile } from '../../../a
 import { isSecretPath } from '../../../agent/core/secret-path.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { asError, useCall, type Call } from '../../shared/connection/call.ts';
-import { bytesOf, digestOf } from '../../shared/connection/decode.ts';
+import { digestOf } from '../../shared/connection/decode.ts';
 import { offerConf } from '../../shared/routing/set-aside-link.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import { errnoWords } from '../../shared/words/file-words.ts';
@@ -106,7 +106,7 @@ export function useSetAsideFile({ changed, clusterId, file, hostId, id }: Select
   async function write(selected: SetAsideFile, read: Compared | null): Promise<void> {
     const to = targetOf(selected);
     const startedKey = key.value;
-    const seen = typeof read?.present === 'string' ? await digestOf(bytesOf(read.present)) : null;
+    const seen = typeof read?.present === 'string' ? await digestOf(Uint8Array.fromBase64(read.present)) : null;
     const outcome = await (read === null
       ? backend.makeFolder(hostId(), to)
       : backend.writeFile(hostId(), to, read.lost, seen));
@@ -124,7 +124,8 @@ export function useSetAsideFile({ changed, clusterId, file, hostId, id }: Select
     const read = compared.value;
     if (selected === null || action.value?.isPossible !== true) return;
     // Only an apply lets every node roll corosync.conf back.
-    if (selected.path === CONF && read !== null) return offerConf(new TextDecoder().decode(bytesOf(read.lost)));
+    if (selected.path === CONF && read !== null)
+      return offerConf(new TextDecoder().decode(Uint8Array.fromBase64(read.lost)));
     await restoring.run(() => write(selected, read));
   }
 

@@ -2,7 +2,6 @@
 import { MAX_FILES } from '../../../agent/core/intake/packing.ts';
 import type { LocalFile } from '../../../electron/host/api.ts';
 import { getBrowserFile, isBrowserHandle } from '../configuration/document/browser-files.ts';
-import { bytesOf } from '../../shared/connection/decode.ts';
 import { localFiles } from '../../shared/connection/local-files.ts';
 import type { DroppedFile } from '../../shared/stores/intake.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
@@ -63,7 +62,7 @@ export async function fetchLocalFiles({ handle, name }: LocalFile, signal: Abort
     const parts: Blob[] = [];
     for (let offset = 0; offset < size;) {
       signal.throwIfAborted();
-      const part = bytesOf(await localFiles.readListed(handle, index, offset));
+      const part = Uint8Array.fromBase64(await localFiles.readListed(handle, index, offset));
       if (part.length === 0) break;
       parts.push(new Blob([part]));
       offset += part.length;

@@ -4,7 +4,6 @@ import { computed, onScopeDispose, shallowRef } from 'vue';
 import type { CollectedReport } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
-import { bytesOf } from '../../shared/connection/decode.ts';
 import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
@@ -31,7 +30,7 @@ const collect = (): Promise<boolean> =>
     const collected = await backend.supportReport(clusterId, sinceMs);
     const pieces: BlobPart[] = [];
     for (let piece = 0; piece < collected.pieces; piece += 1)
-      pieces.push(bytesOf(await backend.reportPiece(collected.id, piece)));
+      pieces.push(Uint8Array.fromBase64(await backend.reportPiece(collected.id, piece)));
     report.value = { ...collected, archive: new Blob(pieces, { type: 'application/gzip' }) };
     save();
   });

@@ -1,7 +1,6 @@
 /** Sorts dropped files and explains their logs in a thread of its own, so that the page stays quick. */
 import type { DroppedFile } from '../../shared/stores/intake.ts';
 import { readFiles, type ReadFiles } from '../../../agent/core/incidents/explain-files.ts';
-import { chunksOf } from '../../../agent/core/intake/gunzip.ts';
 import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
 import { Unpacker } from '../../../agent/core/intake/unpack.ts';
 import { messageOf } from '../../../agent/core/result.ts';
@@ -18,7 +17,7 @@ async function explain(files: readonly DroppedFile[]): Promise<Progress> {
   let done = 0;
   let told = 0;
   async function* read(file: File): AsyncGenerator<Uint8Array> {
-    for await (const chunk of chunksOf(file.stream())) {
+    for await (const chunk of file.stream()) {
       yield chunk;
       const percent = Math.min(99, Math.floor((100 * (done += chunk.length)) / all));
       if (percent > told) tell({ kind: 'reading', percent: (told = percent) });
@@ -35,9 +34,7 @@ async function find(files: readonly DroppedFile[], line: WantedLine): Promise<Li
   const unpacker = new Unpacker({ text: (...text) => finder.text(...text), passOver: () => undefined });
   // The explanation has named the damaged files.
   for (const { file, path } of files)
-    await unpacker
-      .read({ name: path, writtenMs: file.lastModified, read: () => chunksOf(file.stream()) })
-      .catch(() => undefined);
+    await unpacker.read({ name: path, writtenMs: file.lastModified, read: () => file.stream() }).catch(() => undefined);
   return finder.found;
 }
 

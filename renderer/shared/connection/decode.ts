@@ -7,26 +7,11 @@ export type Contents =
 
 const DUMPED_BYTES = 1024;
 
-export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
-  const binary = atob(base64);
-  const bytes = new Uint8Array(binary.length);
-  for (let index = 0; index < binary.length; index += 1) bytes[index] = binary.charCodeAt(index);
-  return bytes;
-}
-
-export function base64Of(bytes: Uint8Array): string {
-  let binary = '';
-  // A call has a limited number of arguments.
-  for (let at = 0; at < bytes.length; at += 8192) binary += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  return btoa(binary);
-}
-
-export const base64OfText = (text: string): string => base64Of(new TextEncoder().encode(text));
+export const base64OfText = (text: string): string => new TextEncoder().encode(text).toBase64();
 
 /** Identifies a file as the back end does: by its SHA-256 in hexadecimal. */
 export async function digestOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
-  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
-  return [...hash].map((byte) => byte.toString(16).padStart(2, '0')).join('');
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', bytes)).toHex();
 }
 
 export function contentsOf(bytes: Uint8Array): Contents {

@@ -2,6 +2,7 @@
 import { portStateOf, type PortState } from '../../../agent/core/health/cluster/port-state.ts';
 import type { ClusterMember, ClusterView, MemberLink, PeerLink } from '../../../electron/host/api.ts';
 import { clockTime, latency } from './time.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
 
 /** Two members, and the links between them that are down. */
 export interface BrokenPair {
@@ -51,7 +52,7 @@ export function describeLinkFault(
 
 /** `link 1`, `links 0 and 1`. */
 export const linkNames = (links: readonly number[]): string =>
-  links.length === 1 ? `link ${links[0]}` : `links ${links.slice(0, -1).join(', ')} and ${links.at(-1)}`;
+  `${links.length === 1 ? 'link' : 'links'} ${listed(links.map(String))}`;
 
 interface PeerWords {
   readonly peer: string;

@@ -36,5 +36,4 @@ export const STARTS = /^(auto|allow-.+)$/;
 
 export const STANZA = /^(iface|mapping|auto|allow-.+|rename|source|source-directory|no-auto-down|no-scripts)$/;
 
-export const namePattern = (name: string): RegExp =>
-  new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w]/g, '\\$&')}(?![\\w-])`, 'g');
+export const namePattern = (name: string): RegExp => new RegExp(`(?<![\\w-])${RegExp.escape(name)}(?![\\w-])`, 'g');

@@ -101,7 +101,7 @@ export interface NodeNetwork {
 }
 
 const decode = (data: string): string =>
-  new TextDecoder('utf-8', { ignoreBOM: true }).decode(Uint8Array.from(atob(data), (char) => char.charCodeAt(0)));
+  new TextDecoder('utf-8', { ignoreBOM: true }).decode(Uint8Array.fromBase64(data));
 
 const wordAfter = (words: readonly string[], key: string): string | null =>
   words.includes(key) ? (words[words.indexOf(key) + 1] ?? null) : null;

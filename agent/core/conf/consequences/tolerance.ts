@@ -42,7 +42,7 @@ export interface Tolerance {
 export function nameNodes(nodes: readonly { readonly name: string }[], conjunction: 'and' | 'or' = 'and'): string {
   const names = nodes.map(({ name }) => name);
   const shown = names.length <= 3 ? names : [...names.slice(0, 2), `${names.length - 2} more`];
-  return shown.length < 2 ? listed(shown) : `${shown.slice(0, -1).join(', ')} ${conjunction} ${shown.at(-1)}`;
+  return listed(shown, conjunction);
 }
 
 const sumVotes = (nodes: readonly Voter[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);

@@ -1,4 +1,5 @@
 /** The types of findings, and what the rules share. */
+import editDistance from 'leven';
 import { keepComments } from '../comments.ts';
 import type { Builds } from '../builds.ts';
 import { deletionOfLines, type TextEdit } from '../edits.ts';
@@ -131,18 +132,4 @@ export function nearest(word: string, words: readonly string[]): string | null {
     if (away < distance) [best, distance] = [candidate, away];
   }
   return best;
-}
-
-/** The number of letters to insert, remove or replace. */
-function editDistance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= from.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= to.length; j += 1) {
-      const replaced = (row[j - 1] ?? 0) + (from[i - 1] === to[j - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }

@@ -11,6 +11,7 @@ import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Name
 import { linesOf, MAX_RULES, type RuleLine } from './rule-lines.ts';
 import type { AddressMatch } from './set-members.ts';
 import { matchesAll, shadowsOf } from './shadows.ts';
+import { listed } from '../../conf/named-node.ts';
 
 export interface FirewallSubject {
   readonly file: Match['file'];
@@ -115,10 +116,8 @@ function wrongValue({ name, values }: OptionFact, value: string): string | null 
   if (name === 'layer2_protocols' && readEtherTypes(value) === null) return `${name} must have the form "ARP,0x88cc".`;
   if (values === 'text') return value === '' ? `${name} needs a value.` : null;
   const isKnown = values.some((one) => one.toLowerCase() === value.toLowerCase());
-  return isKnown || (name === 'enable' && /^[0-9]+$/.test(value)) ? null : `${name} must be ${listed(values)}.`;
+  return isKnown || (name === 'enable' && /^[0-9]+$/.test(value)) ? null : `${name} must be ${listed(values, 'or')}.`;
 }
-
-const listed = (words: readonly string[]): string => `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
 
 function aliases({ aliases: written }: FirewallFile): Diagnostic[] {
   const seen = new Set<string>();

@@ -77,9 +77,9 @@ export const newMac = (dice: Dice): string =>
 
 /** A random id (RFC 9562, version 4). */
 export function newUuid(dice: Dice): string {
-  const bytes = [...dice(16)];
+  const bytes = Uint8Array.from(dice(16));
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  const hex = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
+  const hex = bytes.toHex();
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }

@@ -1,5 +1,5 @@
 /** Cuts the bytes of a file into lines as they come, whatever editor or terminal has saved it. */
-import { detectEncoding } from '../../text-encoding.ts';
+import { decoderFor } from '../../text-encoding.ts';
 
 /** The rest of a longer line is dropped, so that a file without line ends cannot fill the memory. */
 const MAX_LINE = 64 * 1024;
@@ -36,9 +36,7 @@ export class LineSplitter {
 
   write(chunk: Uint8Array | string): void {
     const decoded =
-      typeof chunk === 'string'
-        ? chunk
-        : (this.#decoder ??= new TextDecoder(detectEncoding(chunk))).decode(chunk, { stream: true });
+      typeof chunk === 'string' ? chunk : (this.#decoder ??= decoderFor(chunk)).decode(chunk, { stream: true });
     // Text that is copied from a web page has no-break spaces.
     const text = decoded.includes('\u00a0') ? decoded.replaceAll('\u00a0', ' ') : decoded;
     const lines = text.split(text.includes('\r') ? /\r+\n?|\n/ : '\n');

@@ -41,7 +41,7 @@ export interface NodeLogs {
 async function endOf(piece: Uint8Array): Promise<string> {
   let end = '';
   const decoder = new TextDecoder();
-  for await (const chunk of gunzipped([piece])) end = (end + decoder.decode(chunk.subarray(-1_000))).slice(-1_000);
+  for await (const chunk of gunzipped(piece)) end = (end + decoder.decode(chunk.subarray(-1_000))).slice(-1_000);
   return end;
 }
 
@@ -86,7 +86,7 @@ export const readNodeLogs = (sources: readonly LogSource[], sinceMs: number): Pr
 
 /** The lines of a node as text. Saved as NODE.log, `pvecm explain --logs` reads them. */
 export async function* logText({ journal, files }: NodeLogs): AsyncGenerator<Uint8Array> {
-  for (const piece of [...journal, ...(files === null ? [] : [files])]) yield* gunzipped([piece]);
+  for (const piece of [...journal, ...(files === null ? [] : [files])]) yield* gunzipped(piece);
 }
 
 export function readingNotes(logs: readonly NodeLogs[]): string[] {

@@ -1,7 +1,8 @@
 /** An address change replaces links and restarts pmxcfs on purpose, which the other rules take for faults. */
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { causesOf, lastEnd, listed, type Episode } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { causesOf, lastEnd, type Episode } from './episode.ts';
 
 /** The links are in their final state after this time, even if a node never logs the end. */
 const LONGEST_MS = 600_000;

@@ -3,7 +3,8 @@ import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import { REMOVED_ITSELF, type SignOf } from '../signs/sign.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { byBegin, causesOf, duration, listed, type Episode } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { byBegin, causesOf, duration, type Episode } from './episode.ts';
 
 const OF_NETWORK: readonly IncidentCause[] = [
   'link-down',

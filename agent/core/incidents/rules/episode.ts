@@ -181,9 +181,6 @@ export function duration(ms: number): string {
   return ms < 48 * 3_600_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`;
 }
 
-export const listed = (names: readonly string[]): string =>
-  names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
-
 /** ` for 5 s`, to follow an effect. '' for lines without a time, which are put a millisecond apart. */
 export const lasted = ({ lacks }: Pick<Timeline, 'lacks'>, words: string, ms: number): string =>
   lacks === 'time' ? '' : ` ${words} ${duration(ms)}`;

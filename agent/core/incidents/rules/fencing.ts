@@ -4,7 +4,8 @@ import type { Entry } from '../log-file.ts';
 import { byTime, distinct, within } from '../timeline/by-time.ts';
 import { SAME_MOMENT_MS } from '../timeline/splits.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { byBegin, causesOf, episodeOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { byBegin, causesOf, episodeOf, hasLines, type Episode, type Lines, type Reason } from './episode.ts';
 
 type Line = Entry<'fence' | 'watchdog'>;
 

@@ -2,7 +2,8 @@
 import type { Entry } from '../log-file.ts';
 import { lastBefore } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { causesOf, coveredAt, episodeOf, inRuns, lasted, lastEnd, listed, runsOf, writersOf } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { causesOf, coveredAt, episodeOf, inRuns, lasted, lastEnd, runsOf, writersOf } from './episode.ts';
 import type { Episode, Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
 

@@ -1,6 +1,7 @@
 /** Finds links that were down without a change of the ring, and the failed rings of Corosync 2. */
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
+import { listed } from '../../conf/named-node.ts';
 import {
   byBegin,
   causesOf,
@@ -9,7 +10,6 @@ import {
   inRuns,
   lasted,
   lastEnd,
-  listed,
   runsOf,
   writersOf,
   type Episode,

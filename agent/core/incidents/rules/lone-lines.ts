@@ -8,13 +8,13 @@ import type { SignKind } from '../signs/sign.ts';
 import { lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import type { KeptLine } from '../unusual/samples.ts';
+import { listed } from '../../conf/named-node.ts';
 import {
   chainOf,
   coveredAt,
   coveredBy,
   episodeOf,
   hasLines,
-  listed,
   runsOf,
   writersOf,
   type Episode,

@@ -3,6 +3,7 @@ import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
 import { lastBefore, lastMsOf, placeOf, sortedTimes } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
+import { listed } from '../../conf/named-node.ts';
 import {
   byBegin,
   causesOf,
@@ -13,7 +14,6 @@ import {
   inRuns,
   lasted,
   lastEnd,
-  listed,
   runsOf,
   writersOf,
   type Covered,

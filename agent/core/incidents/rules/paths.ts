@@ -3,7 +3,8 @@ import { withUpgrade } from './upgrades.ts';
 import type { DownLink } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { hasLines, listed, type Lines, type Reason } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { hasLines, type Lines, type Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
 import { isProofOfCut, triggerReason } from './triggers.ts';
 

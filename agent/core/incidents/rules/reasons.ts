@@ -5,7 +5,8 @@
 import type { Entry } from '../log-file.ts';
 import { DAMAGED_DATABASE } from '../signs/ringmaster.ts';
 import type { Silence } from '../timeline/coverage.ts';
-import { duration, listed, type Lines, type Reason } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { duration, type Lines, type Reason } from './episode.ts';
 import type { Failover } from './failover.ts';
 
 const seconds = (ms: number): string => (ms < 119_500 ? `${(ms / 1000).toFixed(1)} s` : duration(ms));

@@ -1,7 +1,8 @@
 /** Makes an episode of the resources that have failed on a node, under Pacemaker or the HA of Proxmox VE. */
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { episodeOf, hasLines, listed, runsOf, type Episode, type Reason } from './episode.ts';
+import { listed } from '../../conf/named-node.ts';
+import { episodeOf, hasLines, runsOf, type Episode, type Reason } from './episode.ts';
 import { withTriggers } from './triggers.ts';
 
 /** Failures with less time between them are one episode. */

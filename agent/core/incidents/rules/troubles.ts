@@ -5,6 +5,7 @@ import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
 import { byTime, firstFrom, lastBefore, lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
+import { listed } from '../../conf/named-node.ts';
 import {
   causesOf,
   commonNodes,
@@ -14,7 +15,6 @@ import {
   inRuns,
   lasted,
   lastEnd,
-  listed,
   runsOf,
   writersOf,
   type Covered,

@@ -1,4 +1,5 @@
 /** Finds the way to each node of a cluster that is no host yet, and holds its host key against those that the cluster knows. */
+import pLimit from 'p-limit';
 import { within } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { visibleText } from '../../../../agent/core/visible-text.ts';
@@ -72,12 +73,8 @@ export async function findNodes(fleet: Fleet, clusterId: string): Promise<FoundN
     const best = await bestWay(waysTo(name, places, from, readUserConfig()), records, options);
     return best === undefined ? [] : [{ ...best, nodeId, name, records }];
   };
-  const nodes: FoundNode[] = [];
-  const waiting = missing.values();
-  const work = async (): Promise<void> => {
-    for (const member of waiting) nodes.push(...(await find(member)));
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  const limit = pLimit(AT_ONCE);
+  const nodes = (await Promise.all(missing.map((member) => limit(find, member)))).flat();
   return { first, login, nodes: nodes.sort((a, b) => a.nodeId - b.nodeId) };
 }
 

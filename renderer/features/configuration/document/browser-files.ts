@@ -129,6 +129,6 @@ export const readStart = async (file: File): Promise<Uint8Array<ArrayBuffer>> =>
   new Uint8Array(await file.slice(0, MAX_CONF_BYTES + 1).arrayBuffer());
 
 const digestOf = async (data: Uint8Array<ArrayBuffer>): Promise<string> =>
-  btoa(bytesToString(new Uint8Array(await crypto.subtle.digest('SHA-256', data))));
+  new Uint8Array(await crypto.subtle.digest('SHA-256', data)).toBase64();
 
 const hasName = (error: unknown, name: string): boolean => error instanceof DOMException && error.name === name;

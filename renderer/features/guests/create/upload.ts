@@ -2,7 +2,6 @@
 import { computed, shallowRef, type ComputedRef } from 'vue';
 import type { ImageUpload } from '../../../../electron/host/api.ts';
 import { backend } from '../../../shared/connection/backend.ts';
-import { base64Of } from '../../../shared/connection/decode.ts';
 
 /** Bytes of one part. */
 const PART = 1024 * 1024;
@@ -35,7 +34,7 @@ export function useUpload(clusterId: string): {
       });
       for (let at = 0; at < size && !isCancelled; at += PART) {
         const part = new Uint8Array(await file.slice(at, at + PART).arrayBuffer());
-        await backend.sendUpload(id, base64Of(part));
+        await backend.sendUpload(id, part.toBase64());
         state.value = { name, size, sent: at + part.length };
       }
       const volume = await backend.endUpload(id);

@@ -1,12 +1,12 @@
 /** A connection to the screen of a guest, in the form that noVNC takes: a WebSocket in all but name. The back end carries its bytes. */
 import type { Channel } from '@novnc/novnc';
+import pLimit from 'p-limit';
 import { backend } from '../../../shared/connection/backend.ts';
 import { asError } from '../../../shared/connection/call.ts';
-import { base64Of, bytesOf } from '../../../shared/connection/decode.ts';
 
 /** `ended` is called once with the reason, unless the page has closed it. */
 export function screenChannel(id: string, ended: (reason: string) => void): Channel {
-  let sent = Promise.resolve();
+  const inTurn = pLimit(1);
   const channel: Channel & { readyState: string } = {
     binaryType: 'arraybuffer',
     protocol: '',
@@ -20,8 +20,8 @@ export function screenChannel(id: string, ended: (reason: string) => void): Chan
       const bytes = ArrayBuffer.isView(data)
         ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
         : new Uint8Array(data);
-      const text = base64Of(bytes);
-      sent = sent.then(() => backend.writeScreen(id, text)).catch(() => undefined);
+      const text = bytes.toBase64();
+      inTurn(() => backend.writeScreen(id, text)).catch(() => undefined);
     },
     close: () => {
       if (channel.readyState === 'closed') return;
@@ -36,7 +36,7 @@ export function screenChannel(id: string, ended: (reason: string) => void): Chan
     while (channel.readyState === 'open') {
       const { data, ended: reason } = await backend.readScreen(id);
       if (channel.readyState !== 'open') return;
-      if (data !== '') channel.onmessage?.({ data: bytesOf(data).buffer });
+      if (data !== '') channel.onmessage?.({ data: Uint8Array.fromBase64(data).buffer });
       if (reason !== null) throw new Error(reason);
     }
   }
