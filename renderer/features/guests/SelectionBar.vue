@@ -7,7 +7,7 @@ import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu from '../../shared/ui/Menu.vue';
 import { count } from '../../shared/words/time.ts';
-import GuardedButton from './GuardedButton.vue';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import { ableTo, guestEntries } from './guest-menu.ts';
 import type { GuestPlace } from './place.ts';
 import { POWER, switchGuests } from './power.ts';

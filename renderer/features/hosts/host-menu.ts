@@ -11,7 +11,7 @@ import { installAgent } from '../../shared/stores/install-agent.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause } from '../../shared/ui/procedure-entry.ts';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
 import { isAdopted } from '../../shared/words/cluster-words.ts';
 import { whyNotCreate, whyNotJoin } from '../../shared/words/procedure-words.ts';
 

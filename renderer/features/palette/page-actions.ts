@@ -32,7 +32,7 @@ import { SCREEN_LABELS } from '../../shared/routing/screens.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { offerRepair, offerSideChoice } from '../../shared/stores/repair-offer.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { procedureEntries, type MenuItem } from '../../shared/ui/procedure-entry.ts';
+import { procedureEntries, type MenuItem } from '../../shared/ui/guarded-entry.ts';
 import { acceptsChanges } from '../../shared/words/procedure-words.ts';
 import { disarmWords } from '../../shared/words/disarm-words.ts';
 

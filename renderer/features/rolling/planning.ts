@@ -5,7 +5,7 @@ import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/pl
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { procedureEntries } from '../../shared/ui/procedure-entry.ts';
+import { procedureEntries } from '../../shared/ui/guarded-entry.ts';
 
 export interface Planning {
   readonly clusterId: string;

@@ -16,7 +16,7 @@ import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../shared/ui/Menu.vue';
 import Name from '../../shared/ui/Name.vue';
-import { disabledBecause } from '../../shared/ui/procedure-entry.ts';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
 import RowMenuButton from '../../shared/ui/RowMenuButton.vue';
 import { isOutdated, removedWords } from '../../shared/words/cluster-words.ts';
 import { whyNotCreate, whyNotJoin } from '../../shared/words/procedure-words.ts';

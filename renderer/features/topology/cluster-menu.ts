@@ -12,7 +12,7 @@ import { listCaptureEntries } from '../captures/captures.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import { copyAddressEntry } from '../../shared/ui/copy-address.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/procedure-entry.ts';
+import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { otherEngine, theEngine } from '../../shared/words/cluster-words.ts';
 import { whyNotJoin, whyNotReconfigure } from '../../shared/words/procedure-words.ts';
 

@@ -5,7 +5,7 @@ import { goTo } from '../../shared/routing/route.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/procedure-entry.ts';
+import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
 import { failLink, whatIf } from './what-if.ts';
 

@@ -22,7 +22,7 @@ import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/procedure-entry.ts';
+import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { canRemove } from '../../shared/words/cluster-words.ts';
 import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
 import { offEntries } from './off-menu.ts';

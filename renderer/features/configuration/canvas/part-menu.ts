@@ -5,7 +5,7 @@ import type { Result } from '../../../../agent/core/result.ts';
 import type { ClusterMember, ClusterView } from '../../../../electron/host/api.ts';
 import type { LinkState, NodeState } from '../../diagram/parts.ts';
 import type { MenuEntry } from '../../../shared/ui/Menu.vue';
-import { disabledBecause, type MenuItem } from '../../../shared/ui/procedure-entry.ts';
+import { disabledBecause, type MenuItem } from '../../../shared/ui/guarded-entry.ts';
 import { offersQDevice } from '../../../shared/words/qdevice-words.ts';
 import { count } from '../../../shared/words/time.ts';
 import { useProcedures } from '../membership/procedures.ts';

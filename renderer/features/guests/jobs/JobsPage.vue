@@ -15,7 +15,7 @@ import Loading from '../../../shared/ui/Loading.vue';
 import Name from '../../../shared/ui/Name.vue';
 import Switch from '../../../shared/ui/Switch.vue';
 import { formatGuestNames } from '../../../shared/words/guest-facts.ts';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { useGuestsAt } from '../host-guests.ts';
 import type { GuestPlace } from '../place.ts';
 import { READ_ONLY } from '../why-not.ts';

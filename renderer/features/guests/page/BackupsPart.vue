@@ -8,7 +8,7 @@ import { useToasts } from '../../../shared/stores/toasts.ts';
 import Button from '../../../shared/ui/Button.vue';
 import Loading from '../../../shared/ui/Loading.vue';
 import { bytes, shortDate } from '../../../shared/words/time.ts';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import type { GuestPlace } from '../place.ts';
 import { READ_ONLY, whyNot } from '../why-not.ts';
 import Item from './Item.vue';

@@ -11,7 +11,7 @@ import Menu from '../../../shared/ui/Menu.vue';
 import ScreenFrame from '../../../shared/ui/ScreenFrame.vue';
 import { duration } from '../../../shared/words/time.ts';
 import { nameOf, runs, type ShownGuest } from '../../../shared/words/guest-facts.ts';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { guestEntries } from '../guest-menu.ts';
 import type { GuestPlace } from '../place.ts';
 import { POWER, switchGuests } from '../power.ts';

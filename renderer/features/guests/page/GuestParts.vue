@@ -10,7 +10,7 @@ import IconButton from '../../../shared/ui/IconButton.vue';
 import Loading from '../../../shared/ui/Loading.vue';
 import { bytes, count } from '../../../shared/words/time.ts';
 import { doingNow, runs, type GuestState } from '../../../shared/words/guest-facts.ts';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import type { GuestPlace } from '../place.ts';
 import { whyNot, type Action } from '../why-not.ts';
 import BackupsPart from './BackupsPart.vue';

@@ -8,7 +8,7 @@ import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import Badge from '../../../shared/ui/Badge.vue';
 import Button from '../../../shared/ui/Button.vue';
 import Loading from '../../../shared/ui/Loading.vue';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { askOfHa } from '../guest-menu.ts';
 import { READ_ONLY } from '../why-not.ts';
 import Part from './Part.vue';

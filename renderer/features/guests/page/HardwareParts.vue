@@ -7,7 +7,7 @@ import { useDialogs, type GuestQuestion } from '../../../shared/stores/dialogs.t
 import { useToasts } from '../../../shared/stores/toasts.ts';
 import IconButton from '../../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../../shared/ui/Menu.vue';
-import GuardedButton from '../GuardedButton.vue';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { ejection, freeSlot } from '../hardware/devices.ts';
 import type { GuestPlace } from '../place.ts';
 import { sendRequest } from '../request.ts';

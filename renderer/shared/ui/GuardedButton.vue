@@ -1,6 +1,6 @@
 <script setup lang="ts">
-import Button from '../../shared/ui/Button.vue';
-import Tooltip from '../../shared/ui/Tooltip.vue';
+import Button from './Button.vue';
+import Tooltip from './Tooltip.vue';
 
 /** A button that is disabled while `why` gives a reason. The pointer and the keyboard both reach that reason. */
 defineOptions({ inheritAttrs: false });
