@@ -91,5 +91,6 @@ export const ruleOf = (action: Action): Rule<NeededProcedure> => ACTIONS[action]
 /** `kind` is that of a request or a question about guests. A guest can be switched off without quorum. */
 export function findGuestAction(kind: string): Action {
   if (['shut-down', 'stop', 'resume'].includes(kind)) return 'stop-guests';
+  if (['backup-job', 'remove-backup-job'].includes(kind)) return 'edit-backup-jobs';
   return ['start', 'reboot', 'move', 'spread'].includes(kind) ? 'control-guests' : 'edit-guests';
 }

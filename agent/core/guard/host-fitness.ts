@@ -4,7 +4,7 @@ import type { Rule } from './actions.ts';
 import type { GuardedCluster, GuardedHost } from './state.ts';
 
 /** Proxmox VE creates its cluster with pvecm, and needs no agent. */
-export function whyNoCreation({ filesOverSsh, foreign }: GuardedHost): string | null {
+function whyNoCreation({ filesOverSsh, foreign }: GuardedHost): string | null {
   if (foreign === null || filesOverSsh === true) return null;
   return foreign.remainsOnly
     ? `This host has leftover ${foreign.owner} data, so the Ringmaster agent cannot be installed.`

@@ -12,11 +12,11 @@ import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../../electron/
 import { useCall } from '../../shared/connection/call.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
-import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
 import Loading from '../../shared/ui/Loading.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import ApplyCommands from './ApplyCommands.vue';
 import ExportPlanMenu from './ExportPlanMenu.vue';
 import { knownFactsOf } from './known-facts.ts';
@@ -42,7 +42,6 @@ const { cluster, text, current, digest, machines, profile, problems, rollbacks }
 const emit = defineEmits<{ close: []; started: [planned: string] }>();
 
 const drawer = useDrawer();
-const fleet = useFleet();
 const plan = shallowRef<ConfPlan | null>(null);
 const planning = useCall();
 const starting = useCall();
@@ -147,6 +146,8 @@ const describeChange = ({
 const title = computed(() =>
   plan.value === null ? `Apply to ${cluster.name}` : `Apply ${nameVersion(plan.value.version)} to ${cluster.name}`,
 );
+/** The review opens in read-only mode too, so that its plan can be read and exported. */
+const whyNotStart = computed(() => (starting.busy.value ? null : whyNotNow('apply-conf', cluster.id)));
 </script>
 
 <template>
@@ -158,10 +159,7 @@ const title = computed(() =>
     @close="emit('close')"
   >
     <div class="stack">
-      <Banner v-if="fleet.mark.readOnly" data-testid="apply-read-only">
-        {{ cluster.name }} is in read-only mode. To apply this plan, close it and click "Allow changes" at the top of
-        the page.
-      </Banner>
+      <Banner v-if="whyNotStart !== null" data-testid="apply-read-only">{{ whyNotStart }}</Banner>
       <WakeOffer :cluster-id="cluster.id" @returned="starting.busy.value || look()" />
       <Loading v-if="planning.busy.value" text="Checking the nodes" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
@@ -203,7 +201,7 @@ const title = computed(() =>
       <Button @click="emit('close')">Cancel</Button>
       <Button
         :variant="allowQuorumLoss ? 'danger' : 'primary'"
-        :disabled="plan === null || isRefused || fleet.mark.readOnly"
+        :disabled="plan === null || isRefused || whyNotStart !== null"
         :busy="starting.busy.value"
         data-testid="apply-go"
         @click="go()"

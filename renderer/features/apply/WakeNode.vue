@@ -5,7 +5,8 @@ import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 const { clusterId, member } = defineProps<{ clusterId: string; member: ClusterMember }>();
 
@@ -39,9 +40,15 @@ const wake = (): Promise<boolean> =>
       }}
     </template>
     <template #action>
-      <Button size="s" :busy="isWaiting || call.busy.value" data-testid="wake-node" @click="wake()">
+      <GuardedButton
+        size="s"
+        :busy="isWaiting || call.busy.value"
+        data-testid="wake-node"
+        :why="whyNotNow('wake-node', clusterId)"
+        @click="wake()"
+      >
         {{ plan?.kind === 'missing' ? 'Wait for it' : `Wake ${member.name}` }}
-      </Button>
+      </GuardedButton>
     </template>
   </Banner>
 </template>

@@ -2,7 +2,8 @@
 import { computed, ref } from 'vue';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import BridgeDialog from './BridgeDialog.vue';
 
 /** Shows nothing while every node has the bridge. */
@@ -29,7 +30,9 @@ const lacking = computed(() => nodes.filter(({ bridges }) => !bridges.includes(b
   <Banner v-if="isCluster && lacking.length > 0" data-testid="bridge-offer">
     The bridge {{ bridge }}, which connects guests to the network, is missing on {{ lacking.join(', ') }}.
     <template #action>
-      <Button size="s" @click="isOpen = true">Create a bridge…</Button>
+      <GuardedButton size="s" :why="whyNotNow('create-bridge', clusterId)" @click="isOpen = true"
+        >Create a bridge…</GuardedButton
+      >
     </template>
   </Banner>
   <BridgeDialog

@@ -1,21 +1,11 @@
 <script setup lang="ts">
 import { Lock } from '@lucide/vue';
-import { backend } from '../../shared/connection/backend.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
-import { useToasts } from '../../shared/stores/toasts.ts';
 import Button from '../../shared/ui/Button.vue';
+import { setReadOnly } from './mark-menu.ts';
 
 /** The mark of the shown cluster at the top of the window: a line in its colour, and its read-only mode. */
 const fleet = useFleet();
-const toasts = useToasts();
-
-function allowChanges(): void {
-  const { cluster, mark } = fleet;
-  if (cluster === null) return;
-  void toasts.attempt('Could not turn off read-only mode', () =>
-    backend.markCluster(cluster.id, { ...mark, readOnly: false }),
-  );
-}
 </script>
 
 <template>
@@ -24,13 +14,13 @@ function allowChanges(): void {
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">{{ fleet.cluster.adopted.readOnly }}</p>
   </div>
-  <div v-else-if="fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
+  <div v-else-if="fleet.cluster !== null && fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">
-      <strong>{{ fleet.cluster?.name }} is in read-only mode.</strong>{{ ' ' }}
+      <strong>{{ fleet.cluster.name }} is in read-only mode.</strong>{{ ' ' }}
       <span class="muted">Ringmaster on this computer blocks all changes to this cluster.</span>
     </p>
-    <Button size="s" data-testid="allow-changes" @click="allowChanges()">Allow changes</Button>
+    <Button size="s" data-testid="allow-changes" @click="setReadOnly(fleet.cluster.id, false)">Allow changes</Button>
   </div>
 </template>
 

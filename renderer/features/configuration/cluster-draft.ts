@@ -8,6 +8,7 @@ import { route } from '../../shared/routing/route.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { steady } from '../../shared/ui/steady.ts';
 import { isOnTrial } from '../../shared/words/trial-words.ts';
+import { findRefusal } from '../../shared/stores/guard.ts';
 import { announced } from './edit-state.ts';
 import { followHistory } from './history.ts';
 import { followMachines } from './machines.ts';
@@ -58,14 +59,14 @@ export const useClusterDraft = defineStore('cluster-draft', () => {
     problems: [...(rollback.value?.diagnostics ?? []), ...ofText.value.problems],
   }));
   const whyNotApply = computed(() => {
-    const { adopted, apply = null, writability } = fleet.cluster ?? {};
-    if (adopted?.readOnly !== undefined) return adopted.readOnly;
+    const refusal = fleet.cluster && findRefusal({ action: 'apply-conf', id: fleet.cluster.id });
+    if (refusal?.code === 'old-corosync' || refusal?.code === 'capture') return refusal.message;
     if (store.view?.isSent === true) return 'Your edit is being applied.';
     if (!isChanged.value) return 'No changes to apply.';
     if (review.value.problems.some(({ severity }) => severity === 'error')) return 'Fix the errors first.';
-    if (onTrial.value || apply !== null)
-      return 'Another change is waiting for confirmation. Keep it or roll it back first.';
-    if (writability === 'read-only') return 'The cluster is read-only.';
+    if (onTrial.value) return 'Another change is waiting for confirmation. Keep it or roll it back first.';
+    // In read-only mode the plan can still be reviewed and exported.
+    if (refusal !== null && refusal.code !== 'read-only-mode') return refusal.message;
     if (store.failure !== null) return 'The cluster’s corosync.conf cannot currently be read.';
     if (store.isProcedureRunning) return 'Wait until the running procedure has finished.';
     if (store.overtaken !== null) return 'Someone else changed the file. Merge or discard your edit first.';

@@ -1,8 +1,7 @@
-/** Tells which drill the page shows, and opens the dialog for a new one. */
+/** Tells which drill the page shows, and whether a cluster offers one. */
 import { ref } from 'vue';
-import type { Drill, Fault } from '../../../agent/core/drill/drill.ts';
+import type { Drill } from '../../../agent/core/drill/drill.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 
 /** Timeline keeps a result for longer. */
 const SHOWN_MS = 24 * 3_600_000;
@@ -25,7 +24,3 @@ export const offersDrill = ({ capabilities, engine, members }: ClusterView): boo
   capabilities.procedures.drill.unavailable === undefined &&
   engine === 'corosync' &&
   members.length > 1;
-
-/** `fault`: the one that is chosen at first. */
-export const askForDrill = (clusterId: string, fault: Fault | null = null): void =>
-  useDialogs().open({ kind: 'drill', clusterId, fault });

@@ -16,7 +16,7 @@ import Loading from '../../shared/ui/Loading.vue';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
 import SelectInput from '../../shared/ui/SelectInput.vue';
-import { readOnlyWords } from '../../shared/words/cluster-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import DeleteDialog from './DeleteDialog.vue';
 import { fileEntries, isStored, type FileDialog, type FileMenuContext } from './file-menu.ts';
 import FileEditor from './FileEditor.vue';
@@ -73,14 +73,10 @@ const nodeReadOnly = computed(() => {
   return `/etc/pve is read-only on ${source.value?.host.name ?? ''}. ${writability.reason}`;
 });
 /** Why nothing can be changed now. */
-const readOnly = computed(() => {
-  if (cluster.value === null) return nodeReadOnly.value;
-  if (fleet.whyReadOnly !== null) return fleet.whyReadOnly;
-  return readOnlyWords(cluster.value) ?? nodeReadOnly.value;
-});
+const readOnly = computed(() => source.value && (whyNotNow('edit-files', source.value.id) ?? nodeReadOnly.value));
 /** The top of every page tells of a cluster without quorum, and of read-only mode. */
 const isToldAbove = computed(
-  () => cluster.value !== null && (fleet.whyReadOnly !== null || cluster.value.health.level === 'read-only'),
+  () => cluster.value !== null && (fleet.mark.readOnly || cluster.value.health.level === 'read-only'),
 );
 
 const files = useListings(hostId);

@@ -6,6 +6,7 @@ import { goTo } from '../../shared/routing/route.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import { saveFile } from '../../shared/ui/save-file.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
 import type { FileNode } from './listings.ts';
 
 export type FileDialog =
@@ -31,8 +32,7 @@ export const isStored = ({ path, entry }: FileNode): boolean => entry.kind !== '
 export function fileEntries(node: FileNode | null, context: FileMenuContext): MenuEntry[] {
   const { hostId, readOnly, open, upload } = context;
   const path = node?.path ?? '';
-  const disabled = readOnly !== null;
-  const note = disabled ? { note: 'read-only' } : {};
+  const guarded = disabledBecause(readOnly);
   const copy: MenuEntry[] = [
     {
       kind: 'item',
@@ -56,8 +56,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
       kind: 'item',
       text: 'Rename or move…',
       icon: Pencil,
-      disabled,
-      ...note,
+      ...guarded,
       testId: 'menu-file-rename',
       run: () => open({ kind: 'rename', path }),
     },
@@ -66,8 +65,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
       text: 'Delete…',
       icon: Trash2,
       danger: true,
-      disabled,
-      ...note,
+      ...guarded,
       testId: 'menu-file-delete',
       run: () => open({ kind: 'delete', path, isFolder: node?.entry.kind === 'directory' }),
     },
@@ -78,8 +76,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
         kind: 'item',
         text: 'New file…',
         icon: FilePlus,
-        disabled,
-        ...note,
+        ...guarded,
         testId: 'menu-new-file',
         run: () => open({ kind: 'new-file', path }),
       },
@@ -87,12 +84,11 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
         kind: 'item',
         text: 'New folder…',
         icon: FolderPlus,
-        disabled,
-        ...note,
+        ...guarded,
         testId: 'menu-new-folder',
         run: () => open({ kind: 'new-folder', path }),
       },
-      { kind: 'item', text: 'Upload…', icon: Upload, disabled, ...note, run: () => upload(path) },
+      { kind: 'item', text: 'Upload…', icon: Upload, ...guarded, run: () => upload(path) },
       { kind: 'line' },
       history,
       ...copy,

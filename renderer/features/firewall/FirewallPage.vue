@@ -21,7 +21,6 @@ import { useCall } from '../../shared/connection/call.ts';
 import { useRegularLook } from '../../shared/design/environment.ts';
 import ConflictDialog from '../files/ConflictDialog.vue';
 import { goTo, route, type Target } from '../../shared/routing/route.ts';
-import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
@@ -30,7 +29,6 @@ import Loading from '../../shared/ui/Loading.vue';
 import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
 import SelectInput from '../../shared/ui/SelectInput.vue';
 import Tabs from '../../shared/ui/Tabs.vue';
-import { readOnlyWords } from '../../shared/words/cluster-words.ts';
 import {
   ALWAYS_LET_THROUGH,
   CLUSTER_FILE,
@@ -39,6 +37,7 @@ import {
   nodeOfFile,
   ownerOfFile,
 } from '../../shared/words/firewall-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
@@ -52,7 +51,6 @@ import RulesPane from './RulesPane.vue';
 /** The firewall of one cluster: the question, the file of all nodes and those of single ones. */
 const { cluster, hostId, onProxmox } = defineProps<{ cluster: ClusterView; hostId: string; onProxmox: boolean }>();
 
-const fleet = useFleet();
 const toasts = useToasts();
 const files = useFirewallFiles(cluster.id, () => hostId);
 const names = computed(() => cluster.members.map(({ name }) => name));
@@ -271,9 +269,8 @@ function fix(of: string, problem: Diagnostic): void {
 const applying = ref(false);
 const comparing = ref(false);
 const readOnly = computed(() => {
-  if (fleet.whyReadOnly !== null) return fleet.whyReadOnly;
   if (isApplying.value) return 'New rules are waiting for confirmation. Keep them or roll them back first.';
-  return readOnlyWords(cluster);
+  return whyNotNow('apply-firewall', cluster.id);
 });
 /** The edits. Without any, a file that a node or guest does not follow since an upgrade can be applied as it is. */
 const toApply = computed(() => {

@@ -9,16 +9,16 @@ import RowMenuButton from '../../shared/ui/RowMenuButton.vue';
 import type { Tone } from '../../shared/words/host-words.ts';
 import { bytes, duration } from '../../shared/words/time.ts';
 import { isInHa, nameOf } from '../../shared/words/guest-facts.ts';
-import { addressIn, type GuestPlace } from './place.ts';
+import { addressIn } from './place.ts';
 import { POWER, switchGuests } from './power.ts';
-import { powerOf, whyNot } from './why-not.ts';
+import { powerOf } from './guest-obstacles.ts';
+import { whyNot } from './why-not.ts';
 
 /** One guest. `guest` stays the same object while nothing changes, so that the row is left alone. */
-const { canEdit, guest, isOnHost, placeId, writability } = defineProps<{
+const { canEdit, guest, isOnHost, placeId } = defineProps<{
   placeId: string;
   isOnHost: boolean;
   canEdit: boolean;
-  writability: GuestPlace['writability'];
   guest: GuestView;
   label: string;
   words: string;
@@ -55,7 +55,7 @@ const buttons = computed(() =>
     .map((power) => ({
       power,
       ...POWER[power],
-      why: whyNot({ writability, capabilities: { editGuests: canEdit } }, guest, power),
+      why: whyNot({ id: placeId, capabilities: { editGuests: canEdit } }, guest, power),
     })),
 );
 

@@ -115,7 +115,6 @@ function openMenu({ currentTarget, target }: MouseEvent): void {
             :place-id="cluster.id"
             :is-on-host="cluster.isHost === true"
             :can-edit="cluster.capabilities.editGuests"
-            :writability="cluster.writability"
             :guest="guest"
             :label="state.label"
             :words="state.words"

@@ -25,6 +25,8 @@ import SearchField from '../../shared/ui/SearchField.vue';
 import SelectInput from '../../shared/ui/SelectInput.vue';
 import Views from '../../shared/ui/Views.vue';
 import { count } from '../../shared/words/time.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import GuestTable from './GuestTable.vue';
 import HostGuestList from './HostGuestList.vue';
 import SelectionBar from './SelectionBar.vue';
@@ -54,7 +56,7 @@ const isSimulated = computed(() => cluster.value?.capabilities.realMachines === 
 const showsHa = computed(
   () => !isSimulated.value || cluster.value?.capabilities.procedures.haControl.unavailable === undefined,
 );
-const isReadOnly = computed(() => cluster.value?.writability === 'read-only');
+const whyNoEdit = computed(() => cluster.value && whyNotNow('edit-guests', cluster.value.id));
 const address = computed(() => readGuestAddress(route.value.rest));
 const opened = computed(() => address.value.vmid);
 /** The host that the address names. */
@@ -172,12 +174,18 @@ const WHAT_A_GUEST_IS =
     <template v-if="cluster !== null" #actions>
       <Views v-if="hasGuests" v-model="view" :views="views" label="View" />
       <template v-if="canCreate && all.length > 0 && view === 'all'">
-        <Button :icon="ArchiveRestore" variant="ghost" :disabled="isReadOnly" @click="ask('restore')">
+        <GuardedButton :icon="ArchiveRestore" variant="ghost" :why="whyNoEdit" @click="ask('restore')">
           Restore a backup…
-        </Button>
-        <Button :icon="Plus" variant="primary" data-testid="create-guest" :disabled="isReadOnly" @click="ask('create')">
+        </GuardedButton>
+        <GuardedButton
+          :icon="Plus"
+          variant="primary"
+          data-testid="create-guest"
+          :why="whyNoEdit"
+          @click="ask('create')"
+        >
           Create a guest
-        </Button>
+        </GuardedButton>
       </template>
     </template>
     <HaPage v-if="view === HA && cluster !== null" :key="cluster.id" :cluster="cluster" />
@@ -248,8 +256,12 @@ const WHAT_A_GUEST_IS =
         <EmptyState v-else :icon="MonitorOff" title="No guests yet">
           {{ WHAT_A_GUEST_IS }}
           <template v-if="canCreate" #action>
-            <Button :icon="ArchiveRestore" :disabled="isReadOnly" @click="ask('restore')">Restore a backup…</Button>
-            <Button :icon="Plus" variant="primary" :disabled="isReadOnly" @click="ask('create')">Create a guest</Button>
+            <GuardedButton :icon="ArchiveRestore" :why="whyNoEdit" @click="ask('restore')"
+              >Restore a backup…</GuardedButton
+            >
+            <GuardedButton :icon="Plus" variant="primary" :why="whyNoEdit" @click="ask('create')"
+              >Create a guest</GuardedButton
+            >
           </template>
         </EmptyState>
         <HostGuestList v-for="one in hosts" :key="one.id" :place="one" :search="search" :only="only" />

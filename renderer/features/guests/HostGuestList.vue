@@ -2,9 +2,10 @@
 import { ArchiveRestore, Plus } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
-import Button from '../../shared/ui/Button.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import Name from '../../shared/ui/Name.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import GuestTable from './GuestTable.vue';
 import SelectionBar from './SelectionBar.vue';
 import { matching, NO_MATCHING_GUEST, type StateFilter } from '../../shared/words/guest-facts.ts';
@@ -30,8 +31,17 @@ const ask = (kind: 'create' | 'restore'): void => dialogs.open({ kind: 'guests',
     <header class="head row-2 wraps">
       <h2 class="title-m"><Name :text="place.name" /></h2>
       <span class="fills faint small-text">standalone</span>
-      <Button size="s" variant="ghost" :icon="ArchiveRestore" @click="ask('restore')">Restore a backup…</Button>
-      <Button size="s" :icon="Plus" @click="ask('create')">Create a guest</Button>
+      <GuardedButton
+        size="s"
+        variant="ghost"
+        :icon="ArchiveRestore"
+        :why="whyNotNow('edit-guests', place.id)"
+        @click="ask('restore')"
+        >Restore a backup…</GuardedButton
+      >
+      <GuardedButton size="s" :icon="Plus" :why="whyNotNow('edit-guests', place.id)" @click="ask('create')"
+        >Create a guest</GuardedButton
+      >
     </header>
     <SelectionBar v-if="selected.length > 0" :cluster="place" :guests="selected" @clear="chosen = new Set()" />
     <GuestTable v-if="shown.length > 0" v-model="chosen" :cluster="place" :guests="shown" grouped />

@@ -11,6 +11,8 @@ import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import Name from '../../shared/ui/Name.vue';
 import { nameOf, runs, stateOf } from '../../shared/words/guest-facts.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** The guests of a host that is in no cluster. They must be off before it joins one. */
 const { hostId } = defineProps<{ hostId: string }>();
@@ -66,7 +68,14 @@ const doing = ({ vmid }: GuestView) =>
         <Badge :tone="stateOf(guest, doing(guest), false).tone" dot>{{
           stateOf(guest, doing(guest), false).label
         }}</Badge>
-        <Button v-if="runs(guest)" size="s" :disabled="isBusy" @click="asked = guest.vmid">Shut down…</Button>
+        <GuardedButton
+          v-if="runs(guest)"
+          size="s"
+          :disabled="isBusy"
+          :why="whyNotNow('stop-guests', hostId)"
+          @click="asked = guest.vmid"
+          >Shut down…</GuardedButton
+        >
       </template>
     </div>
     <Banner v-for="sentence in problems" :key="sentence" tone="bad">{{ sentence }}</Banner>

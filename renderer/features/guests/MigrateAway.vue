@@ -3,9 +3,10 @@ import { computed } from 'vue';
 import type { StopFacts } from '../../../agent/core/may-stop/facts.ts';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
-import Button from '../../shared/ui/Button.vue';
 import { count } from '../../shared/words/time.ts';
 import { CONTAINERS_PAUSE } from '../../shared/words/guest-facts.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import { lastSpread, useRequest } from './request.ts';
 
 /** Migrates the guests of a node to the others, before it leaves or is switched off. Nothing when there is no guest to migrate. */
@@ -30,10 +31,16 @@ const hasContainer = computed(() => migrating.value.some(({ kind, runs }) => kin
     <p v-if="hasContainer" class="muted">{{ CONTAINERS_PAUSE }}</p>
     <p v-if="failure !== null" role="alert">{{ failure }}</p>
     <div>
-      <Button size="s" :busy="busy || isMigrating" data-testid="move-away-ok" @click="send({ kind: 'spread', moves })">
+      <GuardedButton
+        size="s"
+        :busy="busy || isMigrating"
+        data-testid="move-away-ok"
+        :why="whyNotNow('control-guests', clusterId)"
+        @click="send({ kind: 'spread', moves })"
+      >
         <template v-if="isMigrating">Migrating to the other nodes</template>
         <template v-else>Migrate {{ count(moves.length, 'guest') }} to the other nodes first</template>
-      </Button>
+      </GuardedButton>
     </div>
   </div>
 </template>

@@ -22,9 +22,12 @@ import { useDialogs, type GuestQuestion } from '../../shared/stores/dialogs.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import { count } from '../../shared/words/time.ts';
 import { nameOf, runs } from '../../shared/words/guest-facts.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
 import { addressIn, type GuestPlace } from './place.ts';
 import { POWER, switchGuests } from './power.ts';
-import { powerOf, READ_ONLY, whyNot, type Action, type Power } from './why-not.ts';
+import { powerOf, type Action, type Power } from './guest-obstacles.ts';
+import { whyNot } from './why-not.ts';
 
 type Item = Extract<MenuEntry, { readonly kind: 'item' }>;
 
@@ -49,11 +52,12 @@ export function askOfHa(clusterId: string, kind: 'clear' | 'remove', guest: Gues
   useDialogs().open({ kind: 'ha', clusterId, ask: { kind, about } });
 }
 
-function haEntries({ capabilities, id: clusterId, isHost, writability }: GuestPlace, guest: GuestView): Item[] {
+function haEntries({ capabilities, id: clusterId, isHost }: GuestPlace, guest: GuestView): Item[] {
   if (isHost === true || guest.isTemplate || !capabilities.realMachines) return [];
-  const item = { kind: 'item', ...(writability === 'read-only' && { disabled: true, why: READ_ONLY }) } as const;
+  const item = { kind: 'item', ...disabledBecause(whyNotNow('set-up-ha', clusterId)) } as const;
   const clear: Item = {
-    ...item,
+    kind: 'item',
+    ...disabledBecause(whyNotNow('clear-ha-error', clusterId)),
     text: 'Clear HA error…',
     icon: RotateCcw,
     run: () => askOfHa(clusterId, 'clear', guest),
@@ -125,7 +129,7 @@ export function guestEntries(place: GuestPlace, guests: readonly GuestView[]): M
     kind: 'item',
     text: 'Schedule backups…',
     icon: CalendarClock,
-    ...(place.writability === 'read-only' && { disabled: true, why: READ_ONLY }),
+    ...disabledBecause(whyNotNow('edit-backup-jobs', place.id)),
     run: () => open({ kind: 'backup-job', job: null, vmids: guests.map(({ vmid }) => vmid) }),
   };
   const edits = [

@@ -2,7 +2,7 @@
 import type { Capabilities, ClusterView, HostView } from '../../../electron/host/api.ts';
 import type { Target } from '../../shared/routing/route.ts';
 
-export interface GuestPlace extends Pick<ClusterView, 'id' | 'members' | 'name' | 'writability'> {
+export interface GuestPlace extends Pick<ClusterView, 'id' | 'members' | 'name'> {
   readonly capabilities: Pick<
     Capabilities,
     'editGuests' | 'firewall' | 'keepsHaFailures' | 'listGuestsByNode' | 'realMachines' | 'shareFiles'
@@ -18,7 +18,6 @@ export const placeOfHost = ({ host, id, simulated }: HostView): GuestPlace => ({
   id,
   name: host.name,
   members: [],
-  writability: 'writable',
   capabilities: {
     editGuests: true,
     firewall: null,

@@ -6,7 +6,7 @@ import { useToasts } from '../../shared/stores/toasts.ts';
 import { formatGuestNames, listAddressConflicts } from '../../shared/words/guest-facts.ts';
 import { useGuestsAt } from './host-guests.ts';
 import { sendRequest } from './request.ts';
-import type { Power } from './why-not.ts';
+import type { Power } from './guest-obstacles.ts';
 
 export const POWER = {
   start: { verb: 'Start', text: 'Start', icon: Play },

@@ -1,50 +1,17 @@
-/** Says why an action on a guest is disabled, and names the remedy. The guest's node reports what it would refuse. Pure. */
-import { withoutFullStop } from '../../../agent/core/typography.ts';
-import type { Capabilities, ClusterView, GuestView } from '../../../electron/host/api.ts';
-import { runs } from '../../shared/words/guest-facts.ts';
+/** Says why an action on a guest is disabled: first by the guard, then by the state of the guest. */
+import { findGuestAction } from '../../../agent/core/guard/actions.ts';
+import type { Capabilities, GuestView } from '../../../electron/host/api.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import { findObstacle, type Action } from './guest-obstacles.ts';
 
-/** The operations of agent/guests/gate/rules.ts, and `hardware` for a change of a disk or a card. */
-export type Action =
-  | ('start' | 'shutdown' | 'stop' | 'reboot' | 'resume' | 'migrate' | 'backup' | 'clone' | 'template' | 'destroy')
-  | ('set' | 'hardware' | 'resize' | 'remove' | 'convert' | 'snapshot' | 'rollback' | 'delsnapshot');
+/** The kinds of request that have another name than their action. */
+const REQUESTS: Partial<Record<Action, string>> = { shutdown: 'shut-down', migrate: 'move' };
 
-interface Limits extends Pick<ClusterView, 'writability'> {
-  readonly capabilities: Pick<Capabilities, 'editGuests'>;
-}
-
-const WITHOUT_QUORUM: readonly Action[] = ['shutdown', 'stop', 'resume'];
-const HARDWARE: readonly Action[] = ['hardware', 'remove', 'convert'];
-const THROUGH_HA: readonly Action[] = ['start', 'shutdown', 'stop', 'reboot', 'resume', 'migrate'];
-
-export const READ_ONLY = 'The cluster is read-only. Restore quorum first.';
-
-/** Null when nothing is known to speak against it. `subject`: a disk, or the target of a migration. */
-export function whyNot(place: Limits, guest: GuestView, action: Action, subject = ''): string | null {
-  const { detail, haState, lock, node, obstacles, state } = guest;
-  if (state === 'unknown')
-    return `The state of this guest is unknown${detail === null ? '' : `: ${withoutFullStop(detail)}`}. Wait until ${node} reports it.`;
-  if (place.writability === 'read-only' && !WITHOUT_QUORUM.includes(action)) return READ_ONLY;
-  const isHardware = HARDWARE.includes(action);
-  if (obstacles !== undefined)
-    return obstacles[isHardware ? 'set' : action] ?? obstacles[`${action} ${subject}`] ?? null;
-  // Proxmox VE and older agents report no rules, so only the plainest ones are known.
-  if (!place.capabilities.editGuests) {
-    if (haState === 'error' && THROUGH_HA.includes(action))
-      return 'The guest is in the HA error state. Clear the error first.';
-  } else if (isHardware || action === 'reboot' || action === 'resume')
-    return `The agent on ${node} is too old for this action. Upgrade it.`;
-  if (lock !== null && action !== 'start' && action !== 'resume' && action !== 'stop')
-    return `The guest is locked (${lock}). Wait until the lock is released.`;
-  const needsOff = guest.kind === 'vm' ? ['template', 'destroy'] : ['template', 'destroy', 'clone', 'resize'];
-  return runs(guest) && needsOff.includes(action) ? 'The guest is running. Shut it down first.' : null;
-}
-
-export type Power = 'start' | 'resume' | 'shutdown' | 'reboot' | 'stop';
-
-/** The ways to switch a guest that fit its state, the usual one first. */
-export function powerOf(guest: GuestView): readonly Power[] {
-  if (guest.isTemplate) return [];
-  // A paused machine does not hear the request to shut down.
-  if (guest.state === 'paused') return ['resume', 'stop'];
-  return runs(guest) ? ['shutdown', 'reboot', 'stop'] : ['start'];
-}
+/** `subject`: a disk, or the target of a migration. */
+export const whyNot = (
+  place: { readonly id: string; readonly capabilities: Pick<Capabilities, 'editGuests'> },
+  guest: GuestView,
+  action: Action,
+  subject = '',
+): string | null =>
+  whyNotNow(findGuestAction(REQUESTS[action] ?? action), place.id) ?? findObstacle(place, guest, action, subject);

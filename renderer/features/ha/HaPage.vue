@@ -7,12 +7,11 @@ import { PAGE_ASKS_AGAIN } from '../../shared/connection/freshness.ts';
 import { describeStatus } from '../../shared/words/node-status.ts';
 import type { Tone } from '../../shared/words/host-words.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
+import { useDialogs, type OpenDialog } from '../../shared/stores/dialogs.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import Badge from '../../shared/ui/Badge.vue';
 import Banner from '../../shared/ui/Banner.vue';
 import { disarmWords } from '../../shared/words/disarm-words.ts';
-import Button from '../../shared/ui/Button.vue';
 import EmptyState from '../../shared/ui/EmptyState.vue';
 import Fold from '../../shared/ui/Fold.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
@@ -21,6 +20,10 @@ import Menu, { type MenuEntry } from '../../shared/ui/Menu.vue';
 import Name from '../../shared/ui/Name.vue';
 import NameWithState from '../../shared/ui/NameWithState.vue';
 import { count, momentWords } from '../../shared/words/time.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import { opens } from '../../shared/ui/guarded-entry.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 import { useHaState } from './ha-state.ts';
 import { FENCING_EFFECTS, haVerdict, listSwitchedOff, markUnmonitored } from './ha-verdict.ts';
 import { hasError, isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
@@ -33,8 +36,11 @@ const dialogs = useDialogs();
 const toasts = useToasts();
 const { ask, error, state } = useHaState(cluster.id);
 
-const open = (question: 'add' | 'pause' | 'fencing'): void =>
-  dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: question, guest: null } });
+const dialogFor = (question: 'add' | 'pause' | 'fencing'): OpenDialog => ({
+  kind: 'ha',
+  clusterId: cluster.id,
+  ask: { kind: question, guest: null },
+});
 const nameOfId = (id: string): string => {
   const resource = state.value?.resources.find((one) => one.id === id);
   return resource === undefined ? id : titleOf(resource, guests.guests ?? []);
@@ -107,14 +113,14 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
       text: 'Add a placement rule…',
       icon: MapPin,
       testId: 'ha-add-rule',
-      run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
+      ...opens({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
     },
     {
       kind: 'item',
       text: 'Remove from HA…',
       icon: Unlink,
       testId: 'ha-let-go',
-      run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'remove', about } }),
+      ...opens({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'remove', about } }),
     },
   ];
 }
@@ -170,9 +176,9 @@ const RESET_WORDS = {
   <EmptyState v-else-if="empty !== null" :icon="HeartPulse" :title="empty.title" data-testid="ha-empty">
     {{ empty.words }}
     <template v-if="state.canChange" #action>
-      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">
+      <DialogButton variant="primary" :icon="HeartPulse" data-testid="ha-keep" :dialog="dialogFor('add')">
         Add a guest to HA…
-      </Button>
+      </DialogButton>
     </template>
   </EmptyState>
   <div v-else class="ha" data-testid="ha">
@@ -186,7 +192,14 @@ const RESET_WORDS = {
         </template>
         <template v-else>{{ disarming.banner }}</template>
         <template #action>
-          <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{ disarming.arm }}</Button>
+          <GuardedButton
+            size="s"
+            :busy="isResuming"
+            data-testid="ha-resume"
+            :why="whyNotNow('arm-ha', cluster.id)"
+            @click="resume()"
+            >{{ disarming.arm }}</GuardedButton
+          >
         </template>
       </Banner>
       <Fold v-if="lacking.length > 0" text="Unmet HA requirements" :icon="CircleHelp" data-testid="ha-lacking">
@@ -214,12 +227,13 @@ const RESET_WORDS = {
             <td>
               <Badge :tone="tone" dot>{{ label }}</Badge>
               <span v-if="words !== ''" class="sub" :class="{ bad: tone === 'bad' }">{{ words }}</span>
-              <Button
+              <GuardedButton
                 v-if="hasError(resource, cluster.capabilities)"
                 size="s"
                 class="clear"
+                :why="whyNotNow('clear-ha-error', cluster.id)"
                 @click="clear(resource, title)"
-                >Clear error…</Button
+                >Clear error…</GuardedButton
               >
             </td>
             <td><Name v-for="node in resource.nodes" :key="node" :text="node" class="on" /></td>
@@ -232,7 +246,9 @@ const RESET_WORDS = {
         </tbody>
       </table>
       <div v-if="state.canChange">
-        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">Add a guest to HA…</Button>
+        <DialogButton size="s" :icon="HeartPulse" data-testid="ha-keep" :dialog="dialogFor('add')"
+          >Add a guest to HA…</DialogButton
+        >
       </div>
     </div>
     <aside class="side side-column">
@@ -270,7 +286,9 @@ const RESET_WORDS = {
           }}
         </p>
         <div v-if="state.canChange">
-          <Button size="s" data-testid="ha-change-fencing" @click="open('fencing')">Set up fencing…</Button>
+          <DialogButton size="s" data-testid="ha-change-fencing" :dialog="dialogFor('fencing')"
+            >Set up fencing…</DialogButton
+          >
         </div>
       </section>
       <section v-if="rules.length > 0">
@@ -284,6 +302,7 @@ const RESET_WORDS = {
           <IconButton
             v-if="state.canChange && request !== null"
             label="Remove this rule"
+            :disabled="whyNotNow('set-up-ha', cluster.id) !== null"
             :icon="X"
             @click="removeRule(request)"
           />
@@ -291,9 +310,9 @@ const RESET_WORDS = {
       </section>
       <section class="foot">
         <span class="muted">{{ MANAGER_NAMES[state.by] }} · {{ count(state.resources.length, 'resource') }}</span>
-        <Button v-if="!state.isPaused" size="s" data-testid="ha-pause" @click="open('pause')">
+        <DialogButton v-if="!state.isPaused" size="s" data-testid="ha-pause" :dialog="dialogFor('pause')">
           {{ disarming.disarm }}
-        </Button>
+        </DialogButton>
       </section>
     </aside>
   </div>

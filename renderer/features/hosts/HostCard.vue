@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { Download, RefreshCw } from '@lucide/vue';
+import { Download, Lock, RefreshCw } from '@lucide/vue';
 import { computed, onMounted, useTemplateRef, watch } from 'vue';
 import { whyOtherVersion } from '../../../agent/core/agent-version.ts';
 import type { HostView } from '../../../electron/host/api.ts';
@@ -15,6 +15,9 @@ import RowMenuButton from '../../shared/ui/RowMenuButton.vue';
 import { isAdopted, programWords } from '../../shared/words/cluster-words.ts';
 import { hostAddress, hostWords } from '../../shared/words/host-words.ts';
 import { duration } from '../../shared/words/time.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import { isHostReadOnly, setReadOnly } from '../color-and-read-only/mark-menu.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import HostKey from './HostKey.vue';
 import SecretPrompt from './SecretPrompt.vue';
 import { connectNow, hostEntries } from './host-menu.ts';
@@ -89,6 +92,15 @@ const otherVersion = computed(() => {
       </div>
     </Menu>
 
+    <div v-if="isHostReadOnly(host)" class="next row-3" data-testid="host-read-only">
+      <Lock class="icon icon-14" aria-hidden="true" />
+      <p class="fills breaks">
+        <strong>Read-only mode.</strong> <span class="muted"
+          >Ringmaster on this computer blocks all changes to this host.</span
+        >
+      </p>
+      <Button size="s" @click="setReadOnly(host.id, false)">Allow changes</Button>
+    </div>
     <div v-if="host.connection.kind === 'unknown-key'" class="next">
       <HostKey
         :host-id="host.id"
@@ -171,13 +183,22 @@ const otherVersion = computed(() => {
     </div>
     <div v-else-if="connected && host.agent.kind === 'absent'" class="next row-3">
       <p class="fills breaks">The agent uses about 140 MB of disk space and needs no other packages.</p>
-      <Button size="s" variant="primary" :icon="Download" data-testid="install-agent" @click="install()">
+      <GuardedButton
+        size="s"
+        variant="primary"
+        :icon="Download"
+        data-testid="install-agent"
+        :why="whyNotNow('install-agent', host.id)"
+        @click="install()"
+      >
         Install the agent
-      </Button>
+      </GuardedButton>
     </div>
     <div v-else-if="connected && host.agent.kind === 'failed'" class="next row-3">
       <p class="fills breaks">{{ host.agent.reason }}</p>
-      <Button size="s" :icon="Download" @click="install()">Reinstall the agent</Button>
+      <GuardedButton size="s" :icon="Download" :why="whyNotNow('install-agent', host.id)" @click="install()"
+        >Reinstall the agent</GuardedButton
+      >
     </div>
     <div v-else-if="connected && otherVersion !== null" class="next row-3" data-testid="other-version">
       <p class="fills breaks">{{ otherVersion }}</p>

@@ -11,9 +11,10 @@ import { installAgent } from '../../shared/stores/install-agent.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
+import { disabledBecause, opens } from '../../shared/ui/guarded-entry.ts';
 import { isAdopted } from '../../shared/words/cluster-words.ts';
-import { whyNotCreate, whyNotJoin } from '../../shared/words/procedure-words.ts';
+import { whyNotJoin, whyNotNow } from '../../shared/stores/guard.ts';
+import { modeEntries } from '../color-and-read-only/mark-menu.ts';
 
 export const connectNow = ({ id }: HostView): Promise<boolean> =>
   useToasts().attempt('Could not reconnect', () => backend.reconnect(id));
@@ -23,7 +24,6 @@ export function hostEntries(host: HostView): MenuEntry[] {
   const toasts = useToasts();
   const { cluster, clusters } = useFleet();
   const isConnected = host.connection.kind === 'connected';
-  const isUsable = isConnected && host.agent.kind !== 'installing';
   const isFree = host.clusterId === null && host.listedIn === undefined;
   // Such a host has its own cluster software, with which our agent would conflict.
   const isForeign = isAdopted(host) || host.foreign !== null;
@@ -34,8 +34,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
             kind: 'item',
             text: `Join ${cluster.name}…`,
             icon: LogIn,
-            disabled: !isUsable,
-            ...disabledBecause(whyNotJoin(host, cluster)),
+            ...disabledBecause(whyNotJoin(cluster.id, host.id)),
             run: () => void useJoining().add(cluster.id, [host.id]),
           },
         ]
@@ -46,9 +45,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
           kind: 'item',
           text: 'Create a cluster here…',
           icon: Rotate3d,
-          disabled: !isUsable,
-          ...disabledBecause(whyNotCreate(host)),
-          run: () => dialogs.open({ kind: 'create', hostId: host.id }),
+          ...opens({ kind: 'create', hostId: host.id }),
         },
         { kind: 'line' },
       ]
@@ -58,7 +55,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       kind: 'item',
       text: host.agent.kind === 'running' ? 'Reinstall the agent' : 'Install the agent',
       icon: Download,
-      disabled: !isUsable || isForeign,
+      ...disabledBecause(whyNotNow('install-agent', host.id)),
       run: () => void installAgent(host),
     },
     {
@@ -66,8 +63,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       text: 'Remove the agent…',
       icon: Unplug,
       danger: true,
-      disabled: !isUsable || !(isFree || host.leftCluster) || host.agent.kind !== 'running',
-      run: () => dialogs.open({ kind: 'uninstall-agent', hostId: host.id }),
+      ...opens({ kind: 'uninstall-agent', hostId: host.id }),
     },
   ];
   const forgetSecrets: MenuEntry[] =
@@ -111,6 +107,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       run: () => dialogs.open({ kind: 'change-host', hostId: host.id }),
     },
     ...forgetSecrets,
+    ...modeEntries(host),
     { kind: 'line' },
     ...(host.simulated === true || (isForeign && host.agent.kind !== 'running') ? [] : ofAgent),
     {

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 import MayStop from './MayStop.vue';
 import { standbyWords } from '../../shared/words/standby-words.ts';
 
@@ -11,7 +11,6 @@ import { standbyWords } from '../../shared/words/standby-words.ts';
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const dialogs = useDialogs();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId));
 const member = computed(() => cluster.value?.members.find((node) => node.nodeId === nodeId));
 const canBegin = computed(() => (member.value?.hostId ?? null) !== null && member.value?.maintenanceMs === null);
@@ -26,8 +25,8 @@ const canBegin = computed(() => (member.value?.hostId ?? null) !== null && membe
   >
     <MayStop :cluster-id="clusterId" :node-id="nodeId" is-answer />
     <template #actions>
-      <Button v-if="canBegin" @click="dialogs.open({ kind: 'standby', clusterId, nodeId })"
-        >Put in {{ standbyWords(cluster).name }}…</Button
+      <DialogButton v-if="canBegin" :dialog="{ kind: 'standby', clusterId, nodeId }"
+        >Put in {{ standbyWords(cluster).name }}…</DialogButton
       >
       <Button variant="primary" @click="emit('close')">Close</Button>
     </template>

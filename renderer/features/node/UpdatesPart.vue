@@ -11,6 +11,8 @@ import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import Fold from '../../shared/ui/Fold.vue';
 import { count, duration, momentWords } from '../../shared/words/time.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import type { SeenSoftware } from './software.ts';
 
 const { hostId, look, software } = defineProps<{
@@ -69,16 +71,17 @@ async function refresh(): Promise<void> {
 <template>
   <Part title="Updates" data-testid="node-updates">
     <template #action>
-      <Button
+      <GuardedButton
         v-if="software?.manager"
         size="s"
         :icon="RefreshCw"
         :disabled="hostId === null"
         data-testid="refresh-lists"
+        :why="hostId && whyNotNow('refresh-packages', hostId)"
         @click="refresh"
       >
         Refresh package lists
-      </Button>
+      </GuardedButton>
     </template>
     <p v-if="gap !== null" class="muted breaks">
       {{ software === null ? 'Available updates are unknown. ' : '' }}{{ gap }}

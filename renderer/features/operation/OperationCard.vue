@@ -13,6 +13,8 @@ import CopyButton from '../../shared/ui/CopyButton.vue';
 import Fold from '../../shared/ui/Fold.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Loading from '../../shared/ui/Loading.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import QDeviceOffer from './QDeviceOffer.vue';
 import { clockTime, count, duration } from '../../shared/words/time.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
@@ -117,16 +119,17 @@ const dismiss = (): void =>
       />
       <PlanRepairAgain :operation="operation" class="again" />
       <div v-if="operation.canRetry || remedies.length > 0" class="remedies">
-        <Button
+        <GuardedButton
           v-if="operation.canRetry"
           size="s"
           variant="primary"
           :busy="acting === 'retry'"
           data-testid="operation-retry"
+          :why="whyNotNow('retry', operation.id)"
           @click="retry()"
         >
           Try again
-        </Button>
+        </GuardedButton>
         <Button v-for="one in remedies" :key="one.text" size="s" @click="goTo(one.to)">{{ one.text }}</Button>
       </div>
 

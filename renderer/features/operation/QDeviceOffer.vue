@@ -4,8 +4,8 @@ import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
-import { acceptsChanges } from '../../shared/words/procedure-words.ts';
 import { whyQDevice } from '../../shared/words/qdevice-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 
 /** Offered when a join has made the number of nodes even. */
 const { clusterId, operationId } = defineProps<{
@@ -20,8 +20,7 @@ const why = computed(() => {
   const cluster = fleet.clusters.find(({ id }) => id === clusterId);
   if (
     cluster === undefined ||
-    !acceptsChanges(cluster) ||
-    cluster.trial !== undefined ||
+    whyNotNow('add-qdevice', clusterId) !== null ||
     fleet.operation(operationId)?.state !== 'done'
   )
     return null;

@@ -24,7 +24,8 @@ import {
 import { lowerFirst } from '../../../agent/core/typography.ts';
 import type { Component } from 'vue';
 import type { ClusterView, GuestView } from '../../../electron/host/api.ts';
-import { whyNot, type Action } from '../guests/why-not.ts';
+import type { Action } from '../guests/guest-obstacles.ts';
+import { whyNot } from '../guests/why-not.ts';
 import { showManual } from '../../shared/routing/overlays.ts';
 import { LOCAL_FILE } from '../configuration/local-file.ts';
 import { askPage, goTo, type PageAction, type Screen } from '../../shared/routing/route.ts';
@@ -32,9 +33,10 @@ import { SCREEN_LABELS } from '../../shared/routing/screens.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { offerRepair, offerSideChoice } from '../../shared/stores/repair-offer.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { procedureEntries, type MenuItem } from '../../shared/ui/guarded-entry.ts';
-import { acceptsChanges } from '../../shared/words/procedure-words.ts';
+import { disabledBecause, procedureEntries, type MenuItem } from '../../shared/ui/guarded-entry.ts';
 import { disarmWords } from '../../shared/words/disarm-words.ts';
+import type { Action as GuardedAction } from '../../../agent/core/guard/actions.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 
 interface Part {
   readonly text: string;
@@ -92,12 +94,12 @@ export function actionsOfGuestPage(cluster: ClusterView, guest: GuestView): Menu
 export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntry[] {
   const { capabilities, id: clusterId, members, reportedBy } = cluster;
   const dialogs = useDialogs();
-  const item = (text: string, icon: Component, run: () => void, disabled = !acceptsChanges(cluster)): MenuItem => ({
+  const item = (action: GuardedAction, text: string, icon: Component, run: () => void): MenuItem => ({
     kind: 'item',
     text,
     icon,
     run,
-    disabled: disabled || cluster.adopted?.readOnly !== undefined,
+    ...disabledBecause(whyNotNow(action, clusterId)),
   });
   const repair = offerRepair(cluster);
   const split = offerSideChoice(cluster);
@@ -118,51 +120,57 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     ...procedureEntries(
       cluster,
       'guestEditing',
-      item('Create a guest…', Plus, guests('create')),
-      item('Restore a backup…', ArchiveRestore, guests('restore')),
+      item('edit-guests', 'Create a guest…', Plus, guests('create')),
+      item('edit-guests', 'Restore a backup…', ArchiveRestore, guests('restore')),
     ),
     ...procedureEntries(
       cluster,
       'backupJobs',
-      item('Add a backup job…', CalendarClock, () =>
+      item('edit-backup-jobs', 'Add a backup job…', CalendarClock, () =>
         dialogs.open({ kind: 'guests', clusterId, ask: { kind: 'backup-job', job: null } }),
       ),
     ),
     ...procedureEntries(
       cluster,
       'haSetup',
-      item('Add a guest to HA…', HeartPulse, ha('add')),
-      item('Set up fencing…', ShieldAlert, ha('fencing')),
+      item('set-up-ha', 'Add a guest to HA…', HeartPulse, ha('add')),
+      item('set-up-ha', 'Set up fencing…', ShieldAlert, ha('fencing')),
     ),
     ...procedureEntries(
       cluster,
       'bridges',
-      item('Create the bridge vmbr0…', Cable, () => dialogs.open({ kind: 'bridge', clusterId })),
+      item('create-bridge', 'Create the bridge vmbr0…', Cable, () => dialogs.open({ kind: 'bridge', clusterId })),
     ),
-    ...procedureEntries(cluster, 'haControl', item(disarmWords(cluster).command, Pause, ha('pause'))),
+    ...procedureEntries(cluster, 'haControl', item('disarm-ha', disarmWords(cluster).command, Pause, ha('pause'))),
     ...procedureEntries(
       cluster,
       'storageEditing',
-      item('Add storage…', Plus, on('storage', 'add-storage')),
-      ...(capabilities.realMachines ? [item('Add an image…', Download, on('storage', 'add-image'))] : []),
+      item('edit-storage', 'Add storage…', Plus, on('storage', 'add-storage')),
+      ...(capabilities.realMachines
+        ? [item('write-storage', 'Add an image…', Download, on('storage', 'add-image'))]
+        : []),
     ),
     ...procedureEntries(
       cluster,
       'files',
-      item('New file…', FilePlus, on('files', 'new-file')),
-      item('New folder…', FolderPlus, on('files', 'new-folder')),
-      item('Upload files…', Upload, on('files', 'upload')),
+      item('edit-files', 'New file…', FilePlus, on('files', 'new-file')),
+      item('edit-files', 'New folder…', FolderPlus, on('files', 'new-folder')),
+      item('edit-files', 'Upload files…', Upload, on('files', 'upload')),
     ),
-    item('Apply changes to corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
+    {
+      ...disabledBecause(hasEdit ? null : 'No changes to apply.'),
+      ...item('apply-conf', 'Apply changes to corosync.conf…', Send, on('configuration', 'apply')),
+    },
     ...repairs,
     ...when(
       members.some(({ hostId }) => hostId === null),
-      item(
-        'Add the other nodes as hosts…',
-        Plus,
-        () => dialogs.open({ kind: 'other-nodes', clusterId }),
-        reportedBy === null,
-      ),
+      {
+        kind: 'item',
+        text: 'Add the other nodes as hosts…',
+        icon: Plus,
+        disabled: reportedBy === null,
+        run: () => dialogs.open({ kind: 'other-nodes', clusterId }),
+      },
     ),
   ];
 }

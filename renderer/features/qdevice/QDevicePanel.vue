@@ -1,21 +1,17 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Badge from '../../shared/ui/Badge.vue';
-import Button from '../../shared/ui/Button.vue';
 import Name from '../../shared/ui/Name.vue';
-import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
 import { whyQDevice, qdeviceWords } from '../../shared/words/qdevice-words.ts';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 
 /** The QDevice of the cluster, or the offer of one. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
-const dialogs = useDialogs();
 const words = computed(() => qdeviceWords(cluster, fleet.allHosts));
 const why = computed(() => whyQDevice(cluster));
-const blocked = computed(() => whyNotReconfigure(cluster) !== null);
 </script>
 
 <template>
@@ -25,31 +21,29 @@ const blocked = computed(() => whyNotReconfigure(cluster) !== null);
       <p class="line">
         <Name class="name" :text="words.name" />
         <Badge :tone="words.tone" dot>{{ words.label }}</Badge>
-        <Button
+        <DialogButton
           v-if="cluster.capabilities.changeQDevice"
           size="s"
           variant="ghost"
           class="remove"
-          :disabled="blocked"
           data-testid="remove-qdevice"
-          @click="dialogs.open({ kind: 'remove-qdevice', clusterId: cluster.id })"
+          :dialog="{ kind: 'remove-qdevice', clusterId: cluster.id }"
         >
           Remove…
-        </Button>
+        </DialogButton>
       </p>
       <p class="sentence">{{ words.sentence }}</p>
     </template>
     <template v-else>
       <p class="sentence">{{ why }}</p>
-      <Button
+      <DialogButton
         size="s"
         class="add"
-        :disabled="blocked"
         data-testid="add-qdevice"
-        @click="dialogs.open({ kind: 'add-qdevice', clusterId: cluster.id })"
+        :dialog="{ kind: 'add-qdevice', clusterId: cluster.id }"
       >
         Add a QDevice…
-      </Button>
+      </DialogButton>
     </template>
   </section>
 </template>

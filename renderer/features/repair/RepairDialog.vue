@@ -16,6 +16,7 @@ import Dialog from '../../shared/ui/Dialog.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import Tabs from '../../shared/ui/Tabs.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import RepairNodes from './RepairNodes.vue';
 import RepairSteps from './RepairSteps.vue';
 import { useRepairPlan } from './repair-plan.ts';
@@ -195,9 +196,10 @@ async function planWithEdit(): Promise<void> {
       <Button
         v-else-if="isLive"
         variant="danger"
-        :disabled="!isApproved || fleet.whyReadOnly !== null"
+        :disabled="!isApproved || whyNotNow('repair', clusterId) !== null"
         :title="
-          fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Select the confirmation checkboxes first.' : undefined)
+          whyNotNow('repair', clusterId) ??
+          (hasSteps && !isApproved ? 'Select the confirmation checkboxes first.' : undefined)
         "
         :busy="starting.busy.value || (planning.busy.value && plan !== null)"
         data-testid="repair-confirm"

@@ -6,8 +6,9 @@ import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
 import { doingNow } from '../../shared/words/guest-facts.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** Offers the next step that makes a guest as it was before a run: the move to its `home`, and then its start. */
 const { cluster, home = undefined, vmid } = defineProps<{ cluster: ClusterView; vmid: number; home?: string }>();
@@ -50,7 +51,14 @@ function mend(): void {
   <div v-if="guest !== undefined" class="mend" :data-testid="`mend-${vmid}`">
     <p v-if="step === null" class="muted">{{ name }} is running on {{ guest.node }} again.</p>
     <template v-else>
-      <Button size="s" :disabled="away !== undefined" :busy="isBusy" @click="mend">{{ step.text }}</Button>
+      <GuardedButton
+        size="s"
+        :disabled="away !== undefined"
+        :busy="isBusy"
+        :why="whyNotNow('control-guests', cluster.id)"
+        @click="mend"
+        >{{ step.text }}</GuardedButton
+      >
       <p v-if="away !== undefined" class="muted small-text">Start {{ away.name }} first.</p>
     </template>
   </div>

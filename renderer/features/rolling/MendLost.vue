@@ -5,7 +5,8 @@ import type { Run } from '../../../agent/core/rolling/run.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import MendResource from './MendResource.vue';
 
 /** Has a button for each resource, daemon of Ceph and replica that a pause or a result names as missing. */
@@ -29,9 +30,16 @@ async function repair({ id, key }: Lost): Promise<void> {
 <template>
   <MendResource v-if="resources.length > 0" class="mend" :cluster="cluster" :ids="resources" />
   <div v-if="repairable.length > 0" class="mend row-2 wraps">
-    <Button v-for="one in repairable" :key="one.key" size="s" :busy="busy.has(one.key)" @click="repair(one)">
+    <GuardedButton
+      v-for="one in repairable"
+      :key="one.key"
+      size="s"
+      :busy="busy.has(one.key)"
+      :why="whyNotNow('continue-rolling', cluster.id)"
+      @click="repair(one)"
+    >
       {{ one.kind === 'ceph' ? `Start ${one.id}` : `Rerun job ${one.id}` }}
-    </Button>
+    </GuardedButton>
   </div>
 </template>
 

@@ -6,6 +6,8 @@ import { hasError } from '../ha/ha-words.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** Offers to clear the errors that keep HA from starting these resources. Without an error a rule or a setting stops one, which HA's page shows. */
 const { cluster, ids } = defineProps<{ cluster: ClusterView; ids: readonly string[] }>();
@@ -23,7 +25,14 @@ function clear(name: string): void {
 
 <template>
   <div class="row-2 wraps">
-    <Button v-for="id in failed" :key="id" size="s" @click="clear(id)">Clear error for {{ id }}…</Button>
+    <GuardedButton
+      v-for="id in failed"
+      :key="id"
+      size="s"
+      :why="whyNotNow('clear-ha-error', cluster.id)"
+      @click="clear(id)"
+      >Clear error for {{ id }}…</GuardedButton
+    >
     <Button
       v-if="failed.length < ids.length"
       size="s"

@@ -14,10 +14,11 @@ import { useCall } from '../../shared/connection/call.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import Banner from '../../shared/ui/Banner.vue';
-import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import { momentWords } from '../../shared/words/time.ts';
 import { standbyWords } from '../../shared/words/standby-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import { closeRun, listOffline } from './run-state.ts';
 import MendGuest from './MendGuest.vue';
 import MendLost from './MendLost.vue';
@@ -142,20 +143,26 @@ function choose(choice: Choice): void {
 
     <Banner v-if="resuming.error.value !== null" tone="bad">{{ resuming.error.value }}</Banner>
     <div v-if="run.outcome === null" class="row-2 wraps">
-      <Button
+      <GuardedButton
         v-for="{ choice, text } in choices"
         :key="choice"
         size="s"
         class="choice"
         :variant="choice === 'resume' ? 'primary' : 'secondary'"
         :data-testid="`run-${choice}`"
+        :why="whyNotNow('continue-rolling', cluster.id)"
         @click="choose(choice)"
       >
         {{ text }}
-      </Button>
-      <Button size="s" data-testid="run-abort" @click="asksToAbort = true">
+      </GuardedButton>
+      <GuardedButton
+        size="s"
+        data-testid="run-abort"
+        :why="whyNotNow('end-change', cluster.id)"
+        @click="asksToAbort = true"
+      >
         {{ run.abort === null ? 'Abort…' : 'End without waiting…' }}
-      </Button>
+      </GuardedButton>
     </div>
     <ActionDialog
       v-if="asksToShutDown"

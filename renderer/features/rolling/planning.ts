@@ -5,7 +5,8 @@ import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/pl
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { procedureEntries } from '../../shared/ui/guarded-entry.ts';
+import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 
 export interface Planning {
   readonly clusterId: string;
@@ -46,7 +47,7 @@ export function rollingEntries(cluster: ClusterView, only?: string): MenuEntry[]
     kind: 'item',
     text: `Update or reboot ${only === undefined ? 'all nodes' : 'this node'}…`,
     icon: RefreshCw,
-    disabled: cluster.rolling?.run.outcome === null || cluster.adopted?.readOnly !== undefined,
+    ...disabledBecause(whyNotNow('begin-rolling', cluster.id)),
     run: () => beginPlanning(cluster, only),
   });
 }

@@ -13,6 +13,9 @@ import EmptyState from '../../shared/ui/EmptyState.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import ImageDialog from './ImageDialog.vue';
 import StorageCard from './StorageCard.vue';
 import StorageDialog from './StorageDialog.vue';
@@ -22,12 +25,12 @@ import { changeStorage, useStorages } from './storages.ts';
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
 const isOurs = computed(() => cluster.capabilities.editStorages);
-const mayWrite = computed(() => isOurs.value && !fleet.mark.readOnly);
+const mayWrite = computed(() => whyNotNow('write-storage', cluster.id) === null);
 const { error, known, proofs, prove, refresh, storages, version } = useStorages(cluster.id, () => mayWrite.value);
 const nodes = computed(() => cluster.members.map(({ name }) => name));
 const answering = computed(() => known.value?.nodes.map(({ node }) => node) ?? []);
-/** storage.cfg is in /etc/pve, which is read-only without quorum. */
-const mayChange = computed(() => mayWrite.value && cluster.writability !== 'read-only' && answering.value.length > 0);
+const whyNoChange = computed(() => whyNotNow('edit-storage', cluster.id));
+const mayChange = computed(() => whyNoChange.value === null && answering.value.length > 0);
 const places = (storage: ShownStorage) => placesOf(storage, proofs.get(storage.id) ?? null, nodes.value.length);
 const targets = computed(() =>
   storages.value.flatMap((storage) =>
@@ -62,7 +65,7 @@ const remove = (id: string): Promise<void> =>
 function menuOf(storage: ShownStorage): MenuEntry[] {
   const { id, isShared, kind } = storage;
   if (!isOurs.value || kind === 'unsupported') return [];
-  const item = { kind: 'item', disabled: !mayChange.value } as const;
+  const item = { kind: 'item', disabled: !mayChange.value, ...disabledBecause(whyNoChange.value) } as const;
   const entries: (MenuEntry | false)[] = [
     { ...item, text: 'Edit…', icon: Pencil, run: () => ask({ kind: 'edit', storage }) },
     isShared &&
@@ -87,16 +90,23 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
 <template>
   <ScreenFrame title="Storage" :subtitle="isOurs ? '' : 'Proxmox VE manages this storage. This page is read-only.'">
     <template v-if="isOurs" #actions>
-      <Button :icon="Plus" :disabled="!mayChange" @click="ask({ kind: 'edit', storage: null })">Add storage…</Button>
-      <Button
+      <GuardedButton
+        :icon="Plus"
+        :disabled="!mayChange"
+        :why="whyNoChange"
+        @click="ask({ kind: 'edit', storage: null })"
+        >Add storage…</GuardedButton
+      >
+      <GuardedButton
         v-if="cluster.capabilities.realMachines"
         :icon="Download"
         variant="primary"
-        :disabled="!mayWrite || targets.length === 0"
+        :disabled="targets.length === 0"
+        :why="whyNotNow('write-storage', cluster.id)"
         @click="ask({ kind: 'image' })"
       >
         Add an image…
-      </Button>
+      </GuardedButton>
     </template>
     <Loading v-if="known === null && error === null" text="Loading the storage list" />
     <EmptyState

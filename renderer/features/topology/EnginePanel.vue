@@ -2,15 +2,14 @@
 import { EllipsisVertical, Unplug } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
-import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../shared/ui/Menu.vue';
 import { ENGINE_WORDS, otherEngine, theEngine } from '../../shared/words/cluster-words.ts';
+import { opens } from '../../shared/ui/guarded-entry.ts';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 
 /** The engine of the cluster, and a button to change it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
-const dialogs = useDialogs();
 const other = computed(() => otherEngine(cluster.engine));
 const entries = computed<MenuEntry[]>(() => [
   {
@@ -19,8 +18,7 @@ const entries = computed<MenuEntry[]>(() => [
     icon: Unplug,
     danger: true,
     testId: 'dissolve',
-    disabled: cluster.writability !== 'writable' || cluster.apply !== null,
-    run: () => dialogs.open({ kind: 'dissolve', clusterId: cluster.id }),
+    ...opens({ kind: 'dissolve', clusterId: cluster.id }),
   },
 ]);
 </script>
@@ -37,15 +35,14 @@ const entries = computed<MenuEntry[]>(() => [
       <span data-testid="engine" class="name"
         >{{ ENGINE_WORDS[cluster.engine] }}<span class="muted transport">{{ cluster.transport }}</span></span
       >
-      <Button
+      <DialogButton
         size="s"
         variant="ghost"
-        :disabled="cluster.writability !== 'writable' || cluster.apply !== null"
         data-testid="move-engine"
-        @click="dialogs.open({ kind: 'move-engine', clusterId: cluster.id, to: other })"
+        :dialog="{ kind: 'move-engine', clusterId: cluster.id, to: other }"
       >
         Switch to {{ theEngine(other) }}
-      </Button>
+      </DialogButton>
     </p>
   </section>
 </template>

@@ -4,13 +4,13 @@ import { computed, watch } from 'vue';
 import { listNics, listSwitches, nicKey, switchKey } from '../../../agent/core/health/topology/cabling.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
-import { askForDrill, offersDrill } from '../drill/drill-state.ts';
-import Button from '../../shared/ui/Button.vue';
+import { offersDrill } from '../drill/drill-state.ts';
 import Badge from '../../shared/ui/Badge.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Name from '../../shared/ui/Name.vue';
 import { count } from '../../shared/words/time.ts';
 import FailureEffects from '../may-stop/FailureEffects.vue';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 import { describeOutcome, isFailure, outcomeOf, QDEVICE_KEY, toDrillFault } from './outcome.ts';
 import { failLink, toggleFailed, togglePart, whatIf } from './what-if.ts';
 
@@ -117,7 +117,9 @@ const failedIds = computed(() => chosen.value.filter(({ status }) => !status.isO
         :is-quorate="outcome.quorate"
       />
       <p v-if="fault !== null">
-        <Button size="s" data-testid="what-if-drill" @click="askForDrill(cluster.id, fault)">Run as a drill…</Button>
+        <DialogButton size="s" data-testid="what-if-drill" :dialog="{ kind: 'drill', clusterId: cluster.id, fault }"
+          >Run as a drill…</DialogButton
+        >
       </p>
     </div>
   </section>

@@ -8,8 +8,8 @@ import { useFleet } from '../../shared/stores/fleet.ts';
 import Button from '../../shared/ui/Button.vue';
 import EmptyState from '../../shared/ui/EmptyState.vue';
 import Loading from '../../shared/ui/Loading.vue';
-import { whyNotCreate } from '../../shared/words/procedure-words.ts';
 import NextStep from '../../shared/ui/NextStep.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import Welcome from './Welcome.vue';
 
 const fleet = useFleet();
@@ -21,9 +21,7 @@ const looking = computed(() =>
       (connection.kind === 'connected' && (agent.kind === 'unknown' || agent.kind === 'installing')),
   ),
 );
-const ready = computed(
-  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && whyNotCreate(host) === null) ?? null,
-);
+const ready = computed(() => fleet.freeHosts.find((host) => whyNotNow('create-cluster', host.id) === null) ?? null);
 /** A connected host that cannot take a cluster of ours. */
 const foreign = computed(() => fleet.freeHosts.find((host) => host.connection.kind === 'connected') ?? null);
 
@@ -69,7 +67,7 @@ function startingWords(host: HostView): string {
       None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then join the other hosts to it.
     </template>
     <template v-else-if="foreign !== null">
-      Cannot create a cluster on {{ foreign.host.name }}. {{ whyNotCreate(foreign) }}
+      Cannot create a cluster on {{ foreign.host.name }}. {{ whyNotNow('create-cluster', foreign.id) }}
     </template>
     <template v-else>None of your hosts is connected yet. The panel on the right shows why.</template>
     <template #action><NextStep /><TryDemo /></template>

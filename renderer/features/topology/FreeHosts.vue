@@ -16,12 +16,14 @@ import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../shared/ui/Menu.vue';
 import Name from '../../shared/ui/Name.vue';
-import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
+import { disabledBecause, opens } from '../../shared/ui/guarded-entry.ts';
 import RowMenuButton from '../../shared/ui/RowMenuButton.vue';
 import { isOutdated, removedWords } from '../../shared/words/cluster-words.ts';
-import { whyNotCreate, whyNotJoin } from '../../shared/words/procedure-words.ts';
 import { hostAddress, hostWords } from '../../shared/words/host-words.ts';
 import { qdeviceCluster } from '../../shared/words/qdevice-words.ts';
+import { whyNotJoin, whyNotNow } from '../../shared/stores/guard.ts';
+import { isHostReadOnly, modeEntries } from '../color-and-read-only/mark-menu.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 const { cluster, placedIds } = defineProps<{
   /** The cluster that hosts can join; null while there is none. */
@@ -36,12 +38,9 @@ const dialogs = useDialogs();
 const drawer = useDrawer();
 const toasts = useToasts();
 
-const usable = (host: HostView): boolean =>
-  host.connection.kind === 'connected' &&
-  host.agent.kind !== 'installing' &&
-  !isOutdated(host) &&
-  fleet.operationOn(host.id) === null;
-const joinable = (host: HostView): boolean => cluster !== null && usable(host) && whyNotJoin(host, cluster) === null;
+const joinable = (host: HostView): boolean => cluster !== null && whyNotJoin(cluster.id, host.id) === null;
+/** The reason why the cluster takes no host now. */
+const whyClosed = computed(() => cluster && whyNotJoin(cluster.id));
 const isRemoteNode = ({ host }: HostView): boolean =>
   fleet.clusters.some(({ topology }) => findRemoteNode(topology, [host.name, host.address]) !== undefined);
 /** A host that is joining stands on the ring, and a remote node beside it. */
@@ -54,7 +53,7 @@ const ticked = ref<readonly string[]>([]);
 const chosen = computed(() => (several.value ? ready.value.filter(({ id }) => ticked.value.includes(id)) : []));
 const hint = computed(() => {
   if (cluster === null) return 'Create a cluster on one of these hosts.';
-  return 'Drag onto the diagram to join.';
+  return whyClosed.value === null ? 'Drag onto the diagram to join.' : '';
 });
 
 /** The panels above can push the list off the screen. In trouble, and during a join, they matter more. */
@@ -86,14 +85,15 @@ function join(hosts: readonly HostView[]): void {
     );
 }
 
+/** A host that has not yet learned of its removal needs what `removedWords` says instead. */
+const canConvert = (host: HostView): boolean => removedWords(host) !== null && !isOutdated(host);
+
 function entries(host: HostView): MenuEntry[] {
   const create: MenuEntry = {
     kind: 'item',
     text: 'Create a cluster here…',
     icon: Rotate3d,
-    disabled: !usable(host),
-    ...disabledBecause(whyNotCreate(host)),
-    run: () => dialogs.open({ kind: 'create', hostId: host.id }),
+    ...opens({ kind: 'create', hostId: host.id }),
   };
   const show: MenuEntry = {
     kind: 'item',
@@ -101,20 +101,26 @@ function entries(host: HostView): MenuEntry[] {
     icon: Wrench,
     run: () => goTo({ screen: 'hosts', rest: '' }),
   };
-  const own: MenuEntry[] =
-    removedWords(host) === null || !usable(host)
-      ? []
-      : [{ kind: 'item', text: 'Convert to standalone', icon: HousePlug, run: () => void standAlone(host) }];
-  if (cluster === null) return [create, ...own, ...hostGuestsEntries(host), show];
+  const own: MenuEntry[] = !canConvert(host)
+    ? []
+    : [
+        {
+          kind: 'item',
+          text: 'Convert to standalone',
+          icon: HousePlug,
+          ...disabledBecause(whyNotNow('stand-alone', host.id)),
+          run: () => void standAlone(host),
+        },
+      ];
+  if (cluster === null) return [create, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
   const joinIt: MenuEntry = {
     kind: 'item',
     text: `Join ${cluster.name}…`,
     icon: LogIn,
-    disabled: !usable(host),
-    ...disabledBecause(whyNotJoin(host, cluster)),
+    ...disabledBecause(whyNotJoin(cluster.id, host.id)),
     run: () => join([host]),
   };
-  return [joinIt, create, ...own, ...hostGuestsEntries(host), show];
+  return [joinIt, create, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
 }
 
 async function standAlone(host: HostView): Promise<void> {
@@ -134,7 +140,7 @@ async function standAlone(host: HostView): Promise<void> {
     <header class="head">
       <div class="words">
         <h2 id="free-title">Not in a cluster</h2>
-        <p v-if="shown.length > 0" class="muted small-text">{{ hint }}</p>
+        <p v-if="shown.length > 0 && hint !== ''" class="muted small-text">{{ hint }}</p>
       </div>
       <IconButton label="Add a host" :icon="Plus" @click="dialogs.open({ kind: 'add-host' })" />
     </header>
@@ -195,7 +201,8 @@ async function standAlone(host: HostView): Promise<void> {
           <Button v-else-if="actionLabel(host) !== null" size="s" @click="goTo({ screen: 'hosts', rest: '' })">
             {{ actionLabel(host) }}
           </Button>
-          <Menu :entries="entries(host)">
+          <GuardedButton v-else-if="whyClosed !== null" size="s" :why="whyClosed">Join…</GuardedButton>
+          <Menu :entries="() => entries(host)">
             <RowMenuButton :label="`Actions for ${host.host.name}`" />
           </Menu>
           <template v-if="qdeviceCluster(host, fleet.clusters) !== null">
@@ -204,14 +211,24 @@ async function standAlone(host: HostView): Promise<void> {
           </template>
           <div v-if="removedWords(host) !== null" class="removed" data-testid="removed-host">
             <p>{{ removedWords(host) }}</p>
-            <Button v-if="usable(host)" size="s" :icon="HousePlug" @click="standAlone(host)">
+            <GuardedButton
+              v-if="canConvert(host)"
+              size="s"
+              :icon="HousePlug"
+              :why="whyNotNow('stand-alone', host.id)"
+              @click="standAlone(host)"
+            >
               Convert to standalone
-            </Button>
+            </GuardedButton>
           </div>
-          <span v-if="!joinable(host) || hostWords(host).tone !== 'good'" class="line-end"></span>
-          <Badge v-if="!joinable(host) || hostWords(host).tone !== 'good'" class="state" :tone="hostWords(host).tone">
-            {{ hostWords(host).label }}
-          </Badge>
+          <template v-if="isHostReadOnly(host)">
+            <span class="line-end"></span>
+            <Badge class="state" data-testid="host-read-only">Read-only mode</Badge>
+          </template>
+          <template v-else-if="(!joinable(host) && whyClosed === null) || hostWords(host).tone !== 'good'">
+            <span class="line-end"></span>
+            <Badge class="state" :tone="hostWords(host).tone">{{ hostWords(host).label }}</Badge>
+          </template>
         </li>
       </Menu>
     </ul>

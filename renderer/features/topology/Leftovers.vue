@@ -7,8 +7,9 @@ import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import Banner from '../../shared/ui/Banner.vue';
-import Button from '../../shared/ui/Button.vue';
 import CopyButton from '../../shared/ui/CopyButton.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** Names the former nodes of Proxmox VE of which something is left, and offers to clean up. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -52,7 +53,11 @@ const cleanUp = async (name: string): Promise<void> =>
 <template>
   <Banner v-for="{ name } in removed" :key="name" tone="warn" data-testid="leftovers">
     <p>{{ name }} is no longer a member, but the cluster still has entries for it.</p>
-    <Button class="open" size="s" :busy="looking.busy.value" @click="open(name)">Clean up…</Button>
+    <p class="open">
+      <GuardedButton size="s" :busy="looking.busy.value" :why="whyNotNow('clean-up', cluster.id)" @click="open(name)"
+        >Clean up…</GuardedButton
+      >
+    </p>
   </Banner>
   <p v-if="looking.error.value !== null" class="muted small-text">
     Could not check for leftover entries from removed nodes. {{ looking.error.value }}
@@ -65,7 +70,7 @@ const cleanUp = async (name: string): Promise<void> =>
     action="Clean up"
     action-test-id="clean-up"
     variant="danger"
-    :disabled="ticked.length === 0 || isBusy || fleet.whyReadOnly !== null"
+    :disabled="ticked.length === 0 || isBusy"
     :act="() => cleanUp(shown?.name ?? '')"
     @close="shown = null"
   >

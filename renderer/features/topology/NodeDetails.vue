@@ -11,7 +11,6 @@ import FindingList from '../health/FindingList.vue';
 import RemedyButtons from '../health/RemedyButtons.vue';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
 import { goTo } from '../../shared/routing/route.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import NodeIncidents from '../timeline/NodeIncidents.vue';
 import Badge from '../../shared/ui/Badge.vue';
@@ -20,7 +19,8 @@ import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu from '../../shared/ui/Menu.vue';
 import Name from '../../shared/ui/Name.vue';
-import { canRemove, ifItFailedWords } from '../../shared/words/cluster-words.ts';
+import { ifItFailedWords } from '../../shared/words/cluster-words.ts';
+import DialogButton from '../../shared/ui/DialogButton.vue';
 import AdoptedFacts from './AdoptedFacts.vue';
 import MemberFacts from './MemberFacts.vue';
 import { describeStatus } from '../../shared/words/node-status.ts';
@@ -34,7 +34,6 @@ const guests = useGuests();
 /** The guests that run on it now. */
 const running = computed(() => guests.on(member.name).filter(runs));
 const fleet = useFleet();
-const dialogs = useDialogs();
 const host = computed(() => fleet.host(member.hostId));
 const isConnected = computed(() => host.value?.connection.kind === 'connected');
 
@@ -87,14 +86,14 @@ const state = computed(() => describeStatus(member.status));
       >
         Activity
       </Button>
-      <Button
-        v-if="canRemove(cluster) && offersRemoval"
+      <DialogButton
+        v-if="cluster.members.length > 1 && offersRemoval"
         size="s"
         data-testid="remove-node"
-        @click="dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId: member.nodeId })"
+        :dialog="{ kind: 'remove-node', clusterId: cluster.id, nodeId: member.nodeId }"
       >
         Remove…
-      </Button>
+      </DialogButton>
     </div>
 
     <MemberFacts :cluster="cluster" :member="member"><NodeGuests :node="member.name" /></MemberFacts>

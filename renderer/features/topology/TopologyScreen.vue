@@ -4,6 +4,8 @@ import { computed, shallowRef, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, HostView } from '../../../electron/host/api.ts';
 import DrillMark from '../drill/DrillMark.vue';
 import DrillPanel from '../drill/DrillPanel.vue';
+import { whyNotJoin, whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import HealthPanel from '../health/HealthPanel.vue';
@@ -32,7 +34,6 @@ import Views from '../../shared/ui/Views.vue';
 import UpgradePanel from '../upgrade/UpgradePanel.vue';
 import QDevicePanel from '../qdevice/QDevicePanel.vue';
 import { namesOrCount } from '../../shared/words/host-words.ts';
-import { canRemove } from '../../shared/words/cluster-words.ts';
 import AdoptedPanel from './AdoptedPanel.vue';
 import DraftBar from './DraftBar.vue';
 import EngineSettings from './EngineSettings.vue';
@@ -133,7 +134,8 @@ const leaving = useHostDrag(side, ([nodeId]) => {
     dialogs.open({ kind: 'remove-node', clusterId: cluster.value.id, nodeId: Number(nodeId) });
 });
 const pressNode = (event: PointerEvent, { nodeId, name }: ClusterMember): void => {
-  if (cluster.value !== null && canRemove(cluster.value)) leaving.press(event, [String(nodeId)], name);
+  if (cluster.value !== null && whyNotNow('remove-node', cluster.value.id) === null)
+    leaving.press(event, [String(nodeId)], name);
 };
 const pressHosts = (event: PointerEvent, hosts: readonly HostView[]): void =>
   press(
@@ -178,7 +180,7 @@ function openPage({ target }: MouseEvent): void {
 /** The canvas handles this key itself, unless it has no file to edit. */
 function removeNode({ defaultPrevented, target }: KeyboardEvent): void {
   const member = defaultPrevented ? undefined : memberAt(target);
-  if (member !== undefined && cluster.value !== null && canRemove(cluster.value))
+  if (member !== undefined && cluster.value?.capabilities.isLive)
     dialogs.open({ kind: 'remove-node', clusterId: cluster.value.id, nodeId: member.nodeId });
 }
 
@@ -209,18 +211,22 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
       <template v-if="cluster !== null">
         <Views :model-value="view" :views="VIEWS" label="Node view" @update:model-value="choose" />
         <LabMenu v-if="fleet.lab !== null" :lab="fleet.lab" />
-        <Button
+        <GuardedButton
           v-if="cluster.capabilities.rollingBy !== null && cluster.members.length > 1"
           :icon="RefreshCw"
-          :disabled="isRunOpen || cluster.adopted?.readOnly !== undefined"
           data-testid="plan-rolling"
+          :why="whyNotNow('begin-rolling', cluster.id)"
           @click="cluster !== null && beginPlanning(cluster)"
         >
           Update…
-        </Button>
+        </GuardedButton>
         <Menu v-if="cluster.capabilities.isLive" :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
           <Button
-            :variant="cluster.health.isSound && offerRepair(cluster) === null ? 'primary' : 'secondary'"
+            :variant="
+              cluster.health.isSound && offerRepair(cluster) === null && whyNotJoin(cluster.id) === null
+                ? 'primary'
+                : 'secondary'
+            "
             :icon="Plus"
             data-testid="add-node"
             >Add a node</Button

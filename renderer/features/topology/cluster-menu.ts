@@ -1,34 +1,30 @@
 /** The actions for a whole cluster. */
 import { Cable, FlaskConical, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
-import type { ClusterView, HostView } from '../../../electron/host/api.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { rollingEntries } from '../rolling/planning.ts';
 import { goTo } from '../../shared/routing/route.ts';
-import { askForDrill } from '../drill/drill-state.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
 import { listCaptureEntries } from '../captures/captures.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import { copyAddressEntry } from '../../shared/ui/copy-address.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
+import { disabledBecause, opens, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { otherEngine, theEngine } from '../../shared/words/cluster-words.ts';
-import { whyNotJoin, whyNotReconfigure } from '../../shared/words/procedure-words.ts';
+import { whyNotJoin } from '../../shared/stores/guard.ts';
 
-const canJoin = (host: HostView, cluster: ClusterView): boolean =>
-  host.connection.kind === 'connected' && host.agent.kind !== 'installing' && whyNotJoin(host, cluster) === null;
-
-/** The free hosts that can join, and the way to add another. */
+/** The free hosts that can join, and the way to add another. While the cluster takes none, they all show why. */
 export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
-  const dialogs = useDialogs();
-  const free = useFleet().freeHosts.filter((host) => canJoin(host, cluster));
+  const why = whyNotJoin(cluster.id);
+  const free = useFleet().freeHosts.filter(({ id }) => why !== null || whyNotJoin(cluster.id, id) === null);
   return [
     ...free.map((host): MenuEntry => ({
       kind: 'item',
       text: `Join ${host.host.name}…`,
       icon: LogIn,
       note: host.host.address,
+      ...disabledBecause(why),
       run: () => void useJoining().add(cluster.id, [host.id]),
     })),
     ...(free.length > 1 && cluster.capabilities.joinSeveral
@@ -37,6 +33,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
             kind: 'item' as const,
             text: `Join all ${free.length} hosts…`,
             icon: ListPlus,
+            ...disabledBecause(why),
             run: () =>
               void useJoining().propose(
                 cluster.id,
@@ -46,7 +43,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
         ]
       : []),
     ...(free.length > 0 ? [{ kind: 'line' as const }] : []),
-    { kind: 'item', text: 'Add another host…', icon: Plus, run: () => dialogs.open({ kind: 'add-host' }) },
+    { kind: 'item', text: 'Add another host…', icon: Plus, ...opens({ kind: 'add-host' }) },
   ];
 }
 
@@ -56,9 +53,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       { kind: 'label', text: cluster.name },
       copyAddressEntry({ screen: 'topology', rest: '', cluster: cluster.id }),
     ];
-  const dialogs = useDialogs();
   const clusterId = cluster.id;
-  const blocked = disabledBecause(whyNotReconfigure(cluster));
   const other = otherEngine(cluster.engine);
   const hasQDevice = cluster.quorum.witness !== undefined;
   const test = procedureEntries(cluster, 'networkTest', {
@@ -77,7 +72,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
           kind: 'item',
           text: 'Run a failure drill…',
           icon: FlaskConical,
-          run: () => askForDrill(clusterId),
+          ...opens({ kind: 'drill', clusterId, fault: null }),
         })
       : []),
     ...rollingEntries(cluster),
@@ -88,30 +83,26 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       text: 'Add a link…',
       isOnCanvas: true,
       icon: Plus,
-      ...blocked,
-      run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
+      ...opens({ kind: 'addresses', clusterId, link: null }),
     }),
     ...procedureEntries(cluster, hasQDevice ? 'qdeviceRemoval' : 'qdevice', {
       kind: 'item',
       text: hasQDevice ? 'Remove the QDevice…' : 'Add a QDevice…',
       icon: Scale,
       isOnCanvas: true,
-      ...blocked,
-      run: () => dialogs.open({ kind: hasQDevice ? 'remove-qdevice' : 'add-qdevice', clusterId }),
+      ...opens({ kind: hasQDevice ? 'remove-qdevice' : 'add-qdevice', clusterId }),
     }),
     ...when(changeLive, {
       kind: 'item',
       text: 'Rename the cluster…',
       icon: PencilLine,
-      ...blocked,
-      run: () => dialogs.open({ kind: 'rename', clusterId, nodeId: null }),
+      ...opens({ kind: 'rename', clusterId, nodeId: null }),
     }),
     ...when(changeEngine, {
       kind: 'item',
       icon: Rotate3d,
-      ...blocked,
       text: `Switch to ${theEngine(other)}…`,
-      run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
+      ...opens({ kind: 'move-engine', clusterId, to: other }),
     }),
     { kind: 'line' },
     ...procedureEntries(cluster, 'shutdown', {
@@ -119,17 +110,15 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       text: 'Shut down cluster…',
       icon: Power,
       danger: true,
-      ...disabledBecause(cluster.isShutDown ? cluster.health.headline : whyNotReconfigure(cluster)),
-      run: () => dialogs.open({ kind: 'shut-down-cluster', clusterId }),
+      ...opens({ kind: 'shut-down-cluster', clusterId }),
     }),
     ...procedureEntries(cluster, 'dissolution', {
       kind: 'item',
       text: `Dissolve ${cluster.name}…`,
       icon: Unplug,
       danger: true,
-      ...blocked,
       testId: 'dissolve',
-      run: () => dialogs.open({ kind: 'dissolve', clusterId }),
+      ...opens({ kind: 'dissolve', clusterId }),
     }),
   ];
 }

@@ -8,6 +8,7 @@ import { useToasts } from '../../shared/stores/toasts.ts';
 import { useHostDrag } from '../../shared/ui/drag-host.ts';
 import { nameOf, runs } from '../../shared/words/guest-facts.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 
 interface GuestDrag {
   readonly name: string;
@@ -47,6 +48,8 @@ export function useGuestDrag(
     const shown = cluster();
     const node = target.value;
     if (migrated === null || shown === null || node === null) return;
+    const why = whyNotNow('control-guests', shown.id);
+    if (why !== null) return useToasts().showRefusal(why);
     // It would stop for a while, which the dialog says.
     if (migrated.kind === 'container' && runs(migrated)) {
       const ask = { kind: 'move', guests: [migrated], target: node } as const;
@@ -62,7 +65,8 @@ export function useGuestDrag(
       if (drag.value === null || guest.value === null) return null;
       const own = nameOf(guest.value);
       const { x, y } = drag.value;
-      return { x, y, name: target.value === null ? own : `Migrate ${own} to ${target.value}` };
+      const why = whyNotNow('control-guests', cluster()?.id ?? '');
+      return { x, y, name: why ?? (target.value === null ? own : `Migrate ${own} to ${target.value}`) };
     }),
     press: (event) => {
       const mark = event.target instanceof Element ? event.target.closest('[data-guest]') : null;

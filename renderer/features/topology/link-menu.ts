@@ -2,15 +2,12 @@
 import { Cable, ChartLine, Copy, Network, PencilLine, Unplug } from '@lucide/vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { goTo } from '../../shared/routing/route.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
-import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
+import { opens, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { failLink, whatIf } from './what-if.ts';
 
 export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
-  const dialogs = useDialogs();
   const toasts = useToasts();
   const addresses = cluster.members.flatMap((member) =>
     member.addresses.filter((one) => one.link === link).map(({ address }) => `${address} ${member.name}`),
@@ -60,15 +57,13 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       kind: 'item',
       text: `Change subnet of link ${link}…`,
       icon: Network,
-      ...disabledBecause(whyNotReconfigure(cluster)),
-      run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'subnet', link } }),
+      ...opens({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'subnet', link } }),
     }),
     ...procedureEntries(cluster, 'liveChange', {
       kind: 'item',
       text: `Change or remove link ${link}…`,
       icon: PencilLine,
-      ...disabledBecause(whyNotReconfigure(cluster)),
-      run: () => dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }),
+      ...opens({ kind: 'addresses', clusterId: cluster.id, link }),
     }),
   ];
 }

@@ -18,20 +18,17 @@ import { consoleEntries } from '../console/console-menu.ts';
 import { copyAddressEntry } from '../../shared/ui/copy-address.ts';
 import { rollingEntries } from '../rolling/planning.ts';
 import { goTo } from '../../shared/routing/route.ts';
-import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
-import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
-import { canRemove } from '../../shared/words/cluster-words.ts';
-import { whyNotReconfigure } from '../../shared/words/procedure-words.ts';
+import { disabledBecause, opens, procedureEntries } from '../../shared/ui/guarded-entry.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
 import { offEntries } from './off-menu.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
 import { standbyWords } from '../../shared/words/standby-words.ts';
 
 export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEntry[] {
-  const { addresses, name, nodeId, hostId, state, status, maintenanceMs } = member;
-  const dialogs = useDialogs();
+  const { addresses, name, nodeId, hostId, status, maintenanceMs } = member;
   const toasts = useToasts();
   const host = useFleet().host(hostId);
   const isFailing = whatIf.value?.nodeIds.includes(nodeId) === true;
@@ -77,7 +74,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
           text: 'Check shutdown safety…',
           icon: Power,
           testId: 'menu-may-stop',
-          run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
+          ...opens({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
         },
         simulate,
       ]
@@ -91,11 +88,14 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             text: 'Restart cluster engine…',
             icon: RotateCw,
             testId: 'menu-restart-engine',
-            disabled: cluster.apply !== null,
-            run: () => dialogs.open({ kind: 'restart-engine', clusterId: cluster.id, nodeId }),
+            ...opens({ kind: 'restart-engine', clusterId: cluster.id, nodeId }),
           },
         ];
   const mode = standbyWords(cluster).name;
+  const endStandby = {
+    ...disabledBecause(whyNotNow('end-standby', cluster.id)),
+    run: () => void toasts.attempt(`Could not end ${mode}`, () => backend.setStandby(cluster.id, nodeId, false)),
+  };
   const standby: MenuEntry[] =
     host === null
       ? []
@@ -104,13 +104,9 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             kind: 'item',
             icon: Wrench,
             testId: 'menu-maintenance',
-            disabled: cluster.adopted?.readOnly !== undefined,
-            ...(member.standby?.isForeign === true && { disabled: true, note: 'set in Pacemaker' }),
             text: maintenanceMs === null ? `Put in ${mode}…` : `End ${mode}`,
-            run: () =>
-              maintenanceMs === null
-                ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
-                : void toasts.attempt(`Could not end ${mode}`, () => backend.setStandby(cluster.id, nodeId, false)),
+            ...(maintenanceMs === null ? opens({ kind: 'standby', clusterId: cluster.id, nodeId }) : endStandby),
+            ...(member.standby?.isForeign === true && { disabled: true, note: 'set in Pacemaker' }),
           },
         ];
   return [
@@ -135,34 +131,30 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       kind: 'item',
       text: 'Change address…',
       icon: Network,
-      ...disabledBecause(whyNotReconfigure(cluster)),
       testId: 'menu-change-address',
-      run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'node', nodeId } }),
+      ...opens({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'node', nodeId } }),
     }),
     ...procedureEntries(cluster, 'rename', {
       kind: 'item',
       text: 'Rename…',
       icon: PencilLine,
-      ...disabledBecause(whyNotReconfigure(cluster) ?? (state === 'member' ? null : `${name} is offline.`)),
-      run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
+      ...opens({ kind: 'rename', clusterId: cluster.id, nodeId }),
     }),
     ...procedureEntries(cluster, 'separation', {
       kind: 'item',
       text: `Separate ${name} without reinstalling…`,
       icon: Split,
       danger: true,
-      ...disabledBecause(cluster.adopted?.readOnly ?? (isConnected ? null : `${name} is not connected.`)),
       testId: 'menu-separate-node',
-      run: () => dialogs.open({ kind: 'separate-node', clusterId: cluster.id, nodeId }),
+      ...opens({ kind: 'separate-node', clusterId: cluster.id, nodeId }),
     }),
     {
       kind: 'item',
       text: `Remove ${name} from ${cluster.name}…`,
       icon: Unplug,
       danger: true,
-      disabled: !canRemove(cluster),
       testId: 'menu-remove-node',
-      run: () => dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId }),
+      ...opens({ kind: 'remove-node', clusterId: cluster.id, nodeId }),
     },
   ];
 }

@@ -5,6 +5,7 @@ import { backend } from '../../shared/connection/backend.ts';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
+import { opens } from '../../shared/ui/guarded-entry.ts';
 
 export function offEntries({ id: clusterId, members }: ClusterView, member: ClusterMember): MenuEntry[] {
   const { name, nodeId, offMark, state, status } = member;
@@ -26,7 +27,7 @@ export function offEntries({ id: clusterId, members }: ClusterView, member: Clus
     text: `Wake ${name}…`,
     icon: Power,
     testId: 'menu-wake',
-    run: () => dialogs.open({ kind: 'wake', clusterId, nodeId }),
+    ...opens({ kind: 'wake', clusterId, nodeId }),
   };
   return state === 'absent' && !status.responds ? [wake, mark] : [mark];
 }

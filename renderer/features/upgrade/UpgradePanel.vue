@@ -7,9 +7,10 @@ import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import Banner from '../../shared/ui/Banner.vue';
-import Button from '../../shared/ui/Button.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import DependentAnswers from '../apply/DependentAnswers.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** Names the nodes whose agent this app can upgrade, and offers the upgrade with its plan. Empty without such a node. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -51,7 +52,14 @@ const upgrade = async (): Promise<void> =>
     <p v-if="older.some(({ gap }) => gap !== undefined)" class="muted">
       Until then, this app changes nothing else in the cluster.
     </p>
-    <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="ask()">Upgrade all nodes…</Button>
+    <GuardedButton
+      size="s"
+      :busy="isRunning"
+      data-testid="upgrade-all"
+      :why="isRunning ? null : whyNotNow('upgrade-agents', cluster.id)"
+      @click="ask()"
+      >Upgrade all nodes…</GuardedButton
+    >
     <ActionDialog
       v-if="isAsking"
       :title="`Upgrade the nodes of ${cluster.name}?`"

@@ -3,7 +3,10 @@ import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
 import type { Fault } from '../../../agent/core/drill/drill.ts';
 import type { BackupJobView, EngineKind, GuestDetails, GuestView, RepairRequest } from '../../../electron/host/api.ts';
+import { findGuestAction, type Action } from '../../../agent/core/guard/actions.ts';
 import { afterDiscarding } from './unsaved-dialog.ts';
+import { whyNotNow } from './guard.ts';
+import { useToasts } from './toasts.ts';
 
 /** The page asks these questions before it changes guests. Each has a dialog. */
 export type GuestQuestion =
@@ -73,7 +76,7 @@ export type AddressSubject =
   | { readonly kind: 'subnet'; readonly link: number; readonly typed?: string }
   | { readonly kind: 'new-link' };
 
-type OpenDialog =
+export type OpenDialog =
   | { readonly kind: 'change-address'; readonly clusterId: string; readonly subject: AddressSubject }
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
   | {
@@ -120,11 +123,70 @@ type OpenDialog =
   | { readonly kind: 'remove-host'; readonly hostId: string }
   | { readonly kind: 'uninstall-agent'; readonly hostId: string };
 
+const HA_ACTIONS: Readonly<Record<HaQuestion['kind'], Action>> = {
+  add: 'set-up-ha',
+  fencing: 'set-up-ha',
+  remove: 'set-up-ha',
+  rule: 'set-up-ha',
+  pause: 'disarm-ha',
+  clear: 'clear-ha-error',
+  recover: 'recover-guests',
+};
+
+/** The action that each dialog leads to. Null for one that changes no node, and for the repair, whose review also serves to read its commands. */
+const DIALOG_ACTIONS: Readonly<Record<Exclude<OpenDialog['kind'], 'guests' | 'ha'>, Action | null>> = {
+  'add-host': null,
+  'add-qdevice': 'add-qdevice',
+  addresses: 'change-links',
+  bridge: 'create-bridge',
+  capture: null,
+  'change-address': 'change-addresses',
+  'change-host': null,
+  create: 'create-cluster',
+  dissolve: 'dissolve',
+  drill: 'drill',
+  'import-hosts': null,
+  mark: null,
+  'mark-off': null,
+  'may-stop': null,
+  'move-engine': 'move-engine',
+  'other-nodes': null,
+  'remove-host': null,
+  'remove-node': 'remove-node',
+  'remove-qdevice': 'remove-qdevice',
+  rename: 'rename-node',
+  repair: null,
+  'restart-engine': 'restart-engine',
+  'separate-node': 'separate-node',
+  'shut-down-cluster': 'shut-down-cluster',
+  standby: 'begin-standby',
+  'support-report': null,
+  'uninstall-agent': 'uninstall-agent',
+  wake: 'wake-node',
+};
+
+function findAction(dialog: OpenDialog): Action | null {
+  if (dialog.kind === 'ha') return HA_ACTIONS[dialog.ask.kind];
+  if (dialog.kind === 'guests') return findGuestAction(dialog.ask.kind);
+  return dialog.kind === 'rename' && dialog.nodeId === null ? 'rename-cluster' : DIALOG_ACTIONS[dialog.kind];
+}
+
+/** The reason why the action of this dialog is not possible now, or null. */
+export function whyNotOpen(dialog: OpenDialog): string | null {
+  const action = findAction(dialog);
+  const id = 'clusterId' in dialog ? dialog.clusterId : 'hostId' in dialog ? dialog.hostId : null;
+  const nodeId = 'nodeId' in dialog ? (dialog.nodeId ?? undefined) : undefined;
+  return action === null || id === null ? null : whyNotNow(action, id, { nodeId });
+}
+
 export const useDialogs = defineStore('dialogs', () => {
   const current = shallowRef<OpenDialog | null>(null);
 
+  /** A key or a gesture cannot be disabled, so it gets the reason in place of the form. */
   function open(dialog: OpenDialog): void {
-    afterDiscarding(() => (current.value = dialog));
+    const why = whyNotOpen(dialog);
+    if (why === null) afterDiscarding(() => (current.value = dialog));
+    else useToasts().showRefusal(why);
   }
 
   function close(): void {

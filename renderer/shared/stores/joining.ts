@@ -7,6 +7,8 @@ import { asError } from '../connection/call.ts';
 import { goTo } from '../routing/route.ts';
 import { useDrawer } from './drawer.ts';
 import { useFleet } from './fleet.ts';
+import { whyNotJoin } from './guard.ts';
+import { useToasts } from './toasts.ts';
 
 export interface ProposedJoin {
   readonly clusterId: string;
@@ -32,6 +34,9 @@ export const useJoining = defineStore('joining', () => {
 
   /** Puts the hosts on the ring of the cluster, and checks both sides. Changes nothing. */
   async function propose(clusterId: string, hostIds: readonly string[], chosen: JoinAddresses = {}): Promise<void> {
+    // The checks tell more about a host than the guard does, so only the cluster is asked about.
+    const why = whyNotJoin(clusterId);
+    if (why !== null) return useToasts().showRefusal(why);
     // A host keeps its chosen addresses when the checks run again, and when another host is added.
     const known = { ...(proposed.value?.clusterId === clusterId && proposed.value.addresses), ...chosen };
     const addresses = Object.fromEntries(Object.entries(known).filter(([id]) => hostIds.includes(id)));

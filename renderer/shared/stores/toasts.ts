@@ -36,6 +36,10 @@ export const useToasts = defineStore('toasts', () => {
     add({ tone, isHealth: true, title, detail, about: clusterId });
   }
 
+  function showRefusal(reason: string): void {
+    show('warn', 'This is not possible now', reason, 'refusal');
+  }
+
   function remove(id: number): void {
     messages.value = messages.value.filter((message) => message.id !== id);
   }
@@ -56,5 +60,5 @@ export const useToasts = defineStore('toasts', () => {
     }
   }
 
-  return { messages, show, showHealth, remove, withdraw, attempt };
+  return { messages, show, showHealth, showRefusal, remove, withdraw, attempt };
 });

@@ -4,15 +4,13 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { whyNotNow } from '../stores/guard.ts';
 import Button from './Button.vue';
-import { whyNotCreate } from '../words/procedure-words.ts';
 
 /** The buttons of an empty page: to a first cluster, or to the hosts when their cluster is unreachable. */
 const fleet = useFleet();
 const dialogs = useDialogs();
-const ready = computed(
-  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && whyNotCreate(host) === null) ?? null,
-);
+const ready = computed(() => fleet.freeHosts.find((host) => whyNotNow('create-cluster', host.id) === null) ?? null);
 </script>
 
 <template>

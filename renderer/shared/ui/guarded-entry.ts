@@ -1,12 +1,19 @@
-/** Menu entries for procedures that not every type of cluster has. */
+/** Disables menu entries that the guard refuses, and leaves out those that a type of cluster has no use for. */
 import type { ClusterView, ProcedureId } from '../../../electron/host/api.ts';
 import { whyUnavailable } from '../words/procedure-words.ts';
+import { useDialogs, whyNotOpen, type OpenDialog } from '../stores/dialogs.ts';
 import type { MenuEntry } from './Menu.vue';
 
 export type MenuItem = Extract<MenuEntry, { kind: 'item' }>;
 
 export const disabledBecause = (why: string | null): Pick<MenuItem, 'disabled' | 'why'> =>
   why === null ? {} : { disabled: true, why };
+
+/** The part of an entry that opens a dialog, if its action is possible now. */
+export const opens = (dialog: OpenDialog): Pick<MenuItem, 'disabled' | 'run' | 'why'> => ({
+  ...disabledBecause(whyNotOpen(dialog)),
+  run: () => useDialogs().open(dialog),
+});
 
 /**
  * The items as they are where the cluster has the procedure. Elsewhere they are disabled, with the reason and the native command.

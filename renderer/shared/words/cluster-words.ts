@@ -16,7 +16,6 @@ import type {
 } from '../../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 import { shortDate } from './time.ts';
-import { explainStoreFaults } from '../../../agent/core/health/node/store-fault.ts';
 
 export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { [BUNDLED]: 'bundled engine', corosync: 'Corosync' };
 
@@ -63,25 +62,6 @@ export const votesWords = ({ facts, quorum }: ClusterView): string =>
       ? 'The votes are unknown'
       : NO_VOTES
     : `${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}, ${quorum.quorum} needed`;
-
-/** Why the files of the cluster cannot be changed now; null when they can, or when it is unknown. */
-export function readOnlyWords(cluster: ClusterView): string | null {
-  const { quorum, reportedBy, writability } = cluster;
-  const readOnly = writability === 'read-only' || (writability === 'unknown' && reportedBy !== null && !quorum.quorate);
-  if (!readOnly) return null;
-  if (cluster.facts.writeFault !== undefined)
-    return `Files in /etc/pve are read-only. ${explainStoreFaults(cluster.facts.writeFault.faults)}`;
-  const lacking = `the cluster has no quorum${quorum.quorum === 0 ? '' : ` (${votesWords(cluster)})`}`;
-  if (!cluster.facts.hasFiles) {
-    return cluster.facts.ignoresQuorum
-      ? `Pacemaker keeps running its resources, although ${lacking}.`
-      : `Services that require quorum are paused: ${lacking}.`;
-  }
-
-  return quorum.quorate
-    ? 'This cluster is read-only while /etc/pve is synchronizing.'
-    : `Files in /etc/pve are read-only: ${lacking}.`;
-}
 
 /** The list of guests is older than the state of the cluster. Nobody knows what runs on a node that has fallen silent since. */
 export function withoutSilentNodes(
@@ -148,10 +128,6 @@ export const programWords = ({ corosync, programs }: AdoptedNode): string =>
 
 /** Is the host in a cluster that runs without our agent? */
 export const isAdopted = ({ adopted, clusterId }: HostView): boolean => adopted !== null && clusterId !== null;
-
-/** Every node can be removed except the last one. */
-export const canRemove = ({ adopted, members }: ClusterView): boolean =>
-  members.length > 1 && adopted?.readOnly === undefined;
 
 /** Has the host been removed while it was off, and not learned it yet? Its engine still looks for the cluster. */
 export const isOutdated = ({ clusterId, leftCluster }: HostView): boolean => clusterId !== null && leftCluster;

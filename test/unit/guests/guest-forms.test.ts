@@ -19,7 +19,7 @@ import {
   newJobForm,
   retentionWords,
 } from '../../../renderer/features/guests/jobs/job-form.ts';
-import { whyNot } from '../../../renderer/features/guests/why-not.ts';
+import { findObstacle } from '../../../renderer/features/guests/guest-obstacles.ts';
 import { stateOf } from '../../../renderer/shared/words/guest-facts.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 import { inventedResource } from '../../e2e/invented-ha.ts';
@@ -63,19 +63,14 @@ test('a node reports what it would refuse, each with a remedy, and nothing else'
   assert.equal(container['remove mp0'], undefined);
 });
 
-test('the page adds quorum, linked clones, HA and the age of the agent', () => {
-  const place = { writability: 'writable', capabilities: { editGuests: true } } as const;
+test('the page adds linked clones, HA and the age of the agent', () => {
+  const place = { capabilities: { editGuests: true } } as const;
   const guest = inventedGuest(100, { obstacles: obstacles(RAW) });
   assert.deepEqual(
-    [whyNot(place, guest, 'reboot'), whyNot(place, guest, 'convert', 'scsi0')],
+    [findObstacle(place, guest, 'reboot'), findObstacle(place, guest, 'convert', 'scsi0')],
     [null, 'The guest is running. Shut it down first.'],
   );
-  const readOnly = { ...place, writability: 'read-only' } as const;
-  assert.deepEqual(
-    [whyNot(readOnly, guest, 'shutdown'), whyNot(readOnly, guest, 'reboot')?.includes('quorum')],
-    [null, true],
-  );
-  assert.match(whyNot(place, { ...guest, obstacles: undefined }, 'hardware') ?? '', /agent on pve1 is too old/);
+  assert.match(findObstacle(place, { ...guest, obstacles: undefined }, 'hardware') ?? '', /agent on pve1 is too old/);
   const guests = [inventedGuest(900, { isTemplate: true }), inventedGuest(101, { node: 'pve2', linkedTo: [900] })];
   assert.match(
     mergeGuests([{ ok: true, guests }]).guests[1]?.obstacles?.['destroy'] ?? '',

@@ -12,9 +12,10 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { factsOf } from '../../../renderer/features/may-stop/facts-of.ts';
 import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/features/topology/outcome.ts';
-import { quorumWords, readOnlyWords } from '../../../renderer/shared/words/cluster-words.ts';
+import { quorumWords } from '../../../renderer/shared/words/cluster-words.ts';
 import { describeStopAnswer } from '../../stop-sentences.ts';
 import { inventedReport, withCapabilities } from '../../e2e/invented-clusters.ts';
+import { whyRefused } from '../../../agent/core/guard/guard.ts';
 
 const FULL: StoreFault = { nodeId: 3, name: 'pve3', cause: 'its disk is full', step: 'free up space on that disk' };
 const FROZEN: StoreFault = { ...FULL, cause: 'its pmxcfs is not responding', isFrozen: true };
@@ -91,7 +92,10 @@ test('when writes fail because of it, nothing blames the quorum', () => {
   for (const text of [
     cluster.health.headline,
     cluster.summary,
-    readOnlyWords(cluster) ?? '',
+    whyRefused(
+      { clusters: [withCapabilities(cluster)], hosts: [], operations: [], marks: {} },
+      { action: 'edit-files', id: cluster.id },
+    )?.message ?? '',
     describeStopAnswer(stop(cluster, 1)),
   ]) {
     assert.match(

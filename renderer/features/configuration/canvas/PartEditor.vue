@@ -9,6 +9,8 @@ import { offersFor } from '../../addresses/address-offers.ts';
 import LinkNumber from '../../diagram/LinkNumber.vue';
 import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import Button from '../../../shared/ui/Button.vue';
+import { whyNotNow } from '../../../shared/stores/guard.ts';
+import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { MAX_PRIORITY, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import InlineField from './InlineField.vue';
 import PartRow from './PartRow.vue';
@@ -143,16 +145,16 @@ function remove(): void {
         <Button v-if="links.length > 1" size="s" :icon="Trash2" data-testid="remove-link" @click="remove()">
           Remove link {{ link.link }}
         </Button>
-        <Button
+        <GuardedButton
           v-if="cluster?.capabilities.changeLive"
           size="s"
-          :disabled="cluster.writability === 'read-only' || isChanged"
-          :title="isChanged ? 'Apply or discard your edit first.' : 'Step by step, while the cluster keeps running'"
+          title="Step by step, while the cluster keeps running"
           data-testid="open-addresses"
+          :why="isChanged ? 'Apply or discard your edit first.' : whyNotNow('change-links', cluster.id)"
           @click="changeLive(link.link)"
         >
           Change addresses live…
-        </Button>
+        </GuardedButton>
       </div>
     </template>
     <template v-else-if="device !== null">

@@ -3,8 +3,9 @@ import { computed, ref } from 'vue';
 import { nextLink } from '../../../../agent/core/conf/link-edits.ts';
 import { whyNoQDeviceAdded } from '../../../../agent/core/conf/qdevice-edits.ts';
 import { err, type Result } from '../../../../agent/core/result.ts';
-import { whyUnavailable, whyNotReconfigure } from '../../../shared/words/procedure-words.ts';
+import { whyUnavailable } from '../../../shared/words/procedure-words.ts';
 import { useProcedures, whyNotStarted } from '../membership/procedures.ts';
+import { whyNotNow } from '../../../shared/stores/guard.ts';
 import { planGesture, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import { showQuorumChanges } from './quorum-notice.ts';
 import type { CanvasDraft } from './use-diagram.ts';
@@ -23,10 +24,10 @@ export function useGestures(draft: CanvasDraft, setText: (text: string) => void)
   /** The number of the link whose addresses a dialog asks for; null while it is closed. */
   const askedLink = ref<number | null>(null);
 
-  function whyNotNow(effect: Effect): string | null {
+  function whyNotCarriedOut(effect: Effect): string | null {
     const { cluster, facts, ring } = draft;
     if (cluster === null || effect.kind === 'edit') return null;
-    if (effect.kind === 'new-address') return whyNotReconfigure(cluster);
+    if (effect.kind === 'new-address') return whyNotNow('change-addresses', cluster.id);
     const kind = effect.kind === 'ask' ? effect.about : effect.edit.kind;
     if (kind === 'add-link') return null;
     return (
@@ -37,7 +38,7 @@ export function useGestures(draft: CanvasDraft, setText: (text: string) => void)
   /** Changes nothing. */
   function plan(gesture: Gesture): Result<Effect, string> {
     const planned = planGesture(gesture, context.value);
-    const why = planned.ok ? whyNotNow(planned.value) : null;
+    const why = planned.ok ? whyNotCarriedOut(planned.value) : null;
     return why === null ? planned : err(why);
   }
 

@@ -9,18 +9,13 @@ import { useDialogs, type AddressSubject } from '../../../shared/stores/dialogs.
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import { useJoining } from '../../../shared/stores/joining.ts';
 import { useToasts } from '../../../shared/stores/toasts.ts';
-import { canRemove, isOutdated } from '../../../shared/words/cluster-words.ts';
 import { findHostNamed } from '../../../shared/words/host-names.ts';
-import { whyNotJoin, whyNotReconfigure, whyUnavailable } from '../../../shared/words/procedure-words.ts';
 import { useConfEditor } from '../store.ts';
+import { whyNotJoin, whyNotNow } from '../../../shared/stores/guard.ts';
 
-/** Why the procedure cannot start now, or null. The removal of a node may restore quorum, so it does not need it. */
-export function whyNotStarted(cluster: ClusterView, kind: MembershipEdit['kind']): string | null {
-  if (kind === 'remove-node')
-    return canRemove(cluster) ? null : (cluster.adopted?.readOnly ?? 'The last node cannot be removed.');
-  const ids = { 'add-node': 'join', 'add-qdevice': 'qdevice', 'remove-qdevice': 'qdeviceRemoval' } as const;
-  return whyUnavailable(cluster, kind === 'rename-node' ? 'rename' : ids[kind]) ?? whyNotReconfigure(cluster);
-}
+/** Why the procedure cannot start now, or null. */
+export const whyNotStarted = ({ id }: ClusterView, kind: MembershipEdit['kind']): string | null =>
+  whyNotNow(kind === 'add-node' ? 'join' : kind, id);
 
 export const useProcedures = defineStore('conf-procedures', () => {
   const fleet = useFleet();
@@ -38,15 +33,7 @@ export const useProcedures = defineStore('conf-procedures', () => {
 
   const joinableHosts = computed(() => {
     const { cluster } = fleet;
-    return fleet.freeHosts.filter(
-      (host) =>
-        cluster !== null &&
-        host.connection.kind === 'connected' &&
-        host.agent.kind !== 'installing' &&
-        !isOutdated(host) &&
-        fleet.operationOn(host.id) === null &&
-        whyNotJoin(host, cluster) === null,
-    );
+    return fleet.freeHosts.filter(({ id }) => cluster !== null && whyNotJoin(cluster.id, id) === null);
   });
 
   const findTypedHost = ({ addresses, name }: ConfNode) =>

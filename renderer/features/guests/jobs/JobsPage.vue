@@ -18,7 +18,7 @@ import { formatGuestNames } from '../../../shared/words/guest-facts.ts';
 import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { useGuestsAt } from '../host-guests.ts';
 import type { GuestPlace } from '../place.ts';
-import { READ_ONLY } from '../why-not.ts';
+import { whyNotNow } from '../../../shared/stores/guard.ts';
 import { guestWords, isEnabled, retentionWords, scheduleWords } from './job-form.ts';
 
 /** The backup jobs of a cluster, or of a host that is in none. */
@@ -37,7 +37,7 @@ useRegularLook(look);
 // A dialog that has closed may have changed a job.
 watch(() => dialogs.current === null, look, { immediate: true });
 
-const why = computed(() => (place.writability === 'read-only' ? READ_ONLY : null));
+const why = computed(() => whyNotNow('edit-backup-jobs', place.id));
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 const named = (vmids: readonly number[]): string =>
   formatGuestNames(

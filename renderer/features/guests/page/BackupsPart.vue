@@ -10,7 +10,8 @@ import Loading from '../../../shared/ui/Loading.vue';
 import { bytes, shortDate } from '../../../shared/words/time.ts';
 import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import type { GuestPlace } from '../place.ts';
-import { READ_ONLY, whyNot } from '../why-not.ts';
+import { whyNot } from '../why-not.ts';
+import { whyNotNow } from '../../../shared/stores/guard.ts';
 import Item from './Item.vue';
 import Part from './Part.vue';
 import { jobWords } from './detail-words.ts';
@@ -41,7 +42,7 @@ const backups = computed(() => (found.value?.backups ?? []).toSorted((a, b) => b
 const problems = computed(() => (error.value === null ? (found.value?.missing ?? []) : [error.value]));
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 const canEdit = computed(() => place.capabilities.editGuests);
-const whyNoWrite = computed(() => (place.writability === 'read-only' ? READ_ONLY : null));
+const whyNoWrite = computed(() => whyNotNow('edit-guests', place.id));
 const changeJob = (id: string): Promise<boolean> =>
   useToasts().attempt('Could not load the backup job', async () => {
     const job = (await backend.backupJobs(place.id)).jobs.find((one) => one.id === id);

@@ -15,7 +15,8 @@ import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { guestEntries } from '../guest-menu.ts';
 import type { GuestPlace } from '../place.ts';
 import { POWER, switchGuests } from '../power.ts';
-import { powerOf, whyNot } from '../why-not.ts';
+import { powerOf } from '../guest-obstacles.ts';
+import { whyNot } from '../why-not.ts';
 import GuestParts from './GuestParts.vue';
 
 /** One guest: its screen, its details, and everything that can be done with it. */

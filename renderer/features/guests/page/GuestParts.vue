@@ -12,7 +12,8 @@ import { bytes, count } from '../../../shared/words/time.ts';
 import { doingNow, runs, type GuestState } from '../../../shared/words/guest-facts.ts';
 import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import type { GuestPlace } from '../place.ts';
-import { whyNot, type Action } from '../why-not.ts';
+import type { Action } from '../guest-obstacles.ts';
+import { whyNot } from '../why-not.ts';
 import BackupsPart from './BackupsPart.vue';
 import FirewallPart from './FirewallPart.vue';
 import HaPart from './HaPart.vue';
@@ -190,7 +191,6 @@ const source = computed(() => {
         :cluster-id="place.id"
         :capabilities="place.capabilities"
         :guest="guest"
-        :can-change="place.writability !== 'read-only'"
       />
     </template>
     <FirewallPart v-if="details !== null" :place="place" :vmid="guest.vmid" :details="details" />

@@ -4,22 +4,20 @@ import type { Capabilities, GuestView } from '../../../../electron/host/api.ts';
 import { useHaState } from '../../ha/ha-state.ts';
 import { hasError, resourceWords } from '../../ha/ha-words.ts';
 import { goTo } from '../../../shared/routing/route.ts';
-import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import Badge from '../../../shared/ui/Badge.vue';
 import Button from '../../../shared/ui/Button.vue';
 import Loading from '../../../shared/ui/Loading.vue';
 import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import { askOfHa } from '../guest-menu.ts';
-import { READ_ONLY } from '../why-not.ts';
+import { whyNotNow } from '../../../shared/stores/guard.ts';
+import DialogButton from '../../../shared/ui/DialogButton.vue';
 import Part from './Part.vue';
 
 const { capabilities, clusterId, guest } = defineProps<{
   clusterId: string;
   capabilities: Pick<Capabilities, 'keepsHaFailures'>;
   guest: GuestView;
-  canChange: boolean;
 }>();
-const dialogs = useDialogs();
 const { error, state } = useHaState(clusterId);
 const shown = computed(() => {
   const resource = state.value?.resources.find(({ vmid }) => vmid === guest.vmid);
@@ -33,7 +31,7 @@ const shown = computed(() => {
       <GuardedButton
         v-if="shown?.canClear"
         size="s"
-        :why="canChange ? null : READ_ONLY"
+        :why="whyNotNow('clear-ha-error', clusterId)"
         @click="askOfHa(clusterId, 'clear', guest)"
       >
         Clear error…
@@ -46,13 +44,13 @@ const shown = computed(() => {
       >
         Show HA
       </Button>
-      <Button
-        v-else-if="canChange && state?.canChange"
+      <DialogButton
+        v-else-if="state?.canChange"
         size="s"
-        @click="dialogs.open({ kind: 'ha', clusterId, ask: { kind: 'add', guest } })"
+        :dialog="{ kind: 'ha', clusterId, ask: { kind: 'add', guest } }"
       >
         Add to HA…
-      </Button>
+      </DialogButton>
     </template>
     <p v-if="error !== null" class="muted breaks">{{ error }}</p>
     <Loading v-else-if="state === null" />
