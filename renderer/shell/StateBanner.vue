@@ -18,6 +18,7 @@ import { offerRepair, readPageState } from '../shared/stores/repair-offer.ts';
 import { whatIf } from '../features/topology/what-if.ts';
 import Button from '../shared/ui/Button.vue';
 import { clockTime } from '../shared/words/time.ts';
+import { whyNotNow } from '../shared/stores/guard.ts';
 
 /** The alarm above every page: the words of the presenter, and one button. */
 interface Alarm {
@@ -143,7 +144,12 @@ function chooseAction(cluster: ClusterView): Action {
   const frozen = cluster.findings.find(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   const action = frozen?.remedy?.action;
   const isDataAtRisk = worst?.findings[0]?.impact === 'data';
-  if (frozen !== undefined && action?.kind === 'recover-guests' && fleet.whyReadOnly === null && !isDataAtRisk) {
+  if (
+    frozen !== undefined &&
+    action?.kind === 'recover-guests' &&
+    whyNotNow('recover-guests', clusterId) === null &&
+    !isDataAtRisk
+  ) {
     const ask = { ...action, kind: 'recover', alarm: frozen.message } as const;
     return { text: 'Recover guests…', isPrimary: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
   }

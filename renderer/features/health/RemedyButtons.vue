@@ -13,10 +13,11 @@ import { installAgent } from '../../shared/stores/install-agent.ts';
 import { canRunSteps } from '../../shared/stores/repair-buttons.ts';
 import { openRepair, readPageState, toRepairButton } from '../../shared/stores/repair-offer.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import CommandBox from './CommandBox.vue';
 import FixCommands from './FixCommands.vue';
-import { listRemedyButtons, type Effect } from './remedy-buttons.ts';
+import { findAttempt, listRemedyButtons, type Effect } from './remedy-buttons.ts';
 
 /** The buttons and the commands of a remedy, where it has them and the cluster can use them. */
 const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
@@ -62,6 +63,11 @@ function run(effect: Effect): unknown {
   }
 }
 
+function whyNotRun(effect: Effect): string | null {
+  const attempt = findAttempt(cluster, effect);
+  return attempt && whyNotNow(attempt.action, attempt.id, attempt);
+}
+
 const TEST_IDS: Partial<Record<Effect['kind'], string>> = {
   repair: 'repair',
   acknowledge: 'acknowledge',
@@ -105,13 +111,6 @@ const command = computed(() => {
   return remedy?.command ?? (remedy?.action?.kind === 'add-qdevice' ? unavailable?.command : undefined);
 });
 const label = computed(() => (finding.remedy?.command === undefined ? 'Run on a node:' : 'For details, run:'));
-const mayChange = computed(
-  () =>
-    fleet.whyReadOnly === null &&
-    !fleet.operations.some(
-      ({ clusterId, isWatching, state }) => clusterId === cluster.id && state === 'running' && !isWatching,
-    ),
-);
 </script>
 
 <template>
@@ -135,16 +134,16 @@ const mayChange = computed(
     :commands="commands"
   />
   <div v-if="offers.length > 0" class="buttons row-2">
-    <Button
+    <GuardedButton
       v-for="offer in offers"
       :key="offer.text"
       size="s"
-      :disabled="offer.changes && !mayChange"
+      :why="whyNotRun(offer.does)"
       :data-testid="TEST_IDS[offer.does.kind] ?? 'remedy'"
       @click="run(offer.does)"
     >
       {{ offer.text }}
-    </Button>
+    </GuardedButton>
   </div>
   <details
     v-if="runsSteps"

@@ -6,6 +6,7 @@ import type { Offer } from '../../../agent/core/repair/offer.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { canRepair, findRepair, type PageState } from '../../shared/stores/repair-buttons.ts';
 import { newLink } from '../addresses/choices.ts';
+import type { Attempt } from '../../../agent/core/guard/guard.ts';
 
 export type Effect =
   | Action
@@ -21,6 +22,16 @@ export interface RemedyButton {
   /** It changes the cluster, so it is missing for a capture. */
   readonly changes: boolean;
   readonly does: Effect;
+}
+
+/** The question for the guard before this button is pressed. Null if it changes no node, or opens the review of a repair. */
+export function findAttempt({ id, members }: ClusterView, effect: Effect): Attempt | null {
+  if (effect.kind === 'install-agent')
+    return { action: effect.kind, id: members.find(({ nodeId }) => nodeId === effect.nodeId)?.hostId ?? id };
+  if (effect.kind === 'separate-node') return { action: effect.kind, id, nodeId: effect.nodeId };
+  if (effect.kind === 'remove-nodes') return { action: 'remove-node', id };
+  if (effect.kind === 'add-link') return { action: 'change-links', id };
+  return effect.kind === 'add-qdevice' || effect.kind === 'recover-guests' ? { action: effect.kind, id } : null;
 }
 
 function offerAction(action: Action, { hosts }: PageState, cluster: ClusterView): RemedyButton | [] {

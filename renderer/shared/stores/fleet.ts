@@ -88,13 +88,6 @@ export const useFleet = defineStore('fleet', () => {
   /** How this app treats the chosen cluster. */
   const mark = computed(() => snapshot.value?.marks[cluster.value?.id ?? ''] ?? UNMARKED);
 
-  /** Why this app refuses every change of the chosen cluster; null when it does not. */
-  const whyReadOnly = computed(
-    () =>
-      cluster.value?.adopted?.readOnly ??
-      (mark.value.readOnly ? `${cluster.value?.name ?? ''} is in read-only mode.` : null),
-  );
-
   /** Hosts that cannot connect without the user: a host key to verify, a password to enter, a refused login. */
   const waiting = computed(() => hosts.value.filter(needsUser));
 
@@ -141,7 +134,6 @@ export const useFleet = defineStore('fleet', () => {
     cluster,
     missing,
     mark,
-    whyReadOnly,
     waiting,
     choose,
     host,

@@ -6,6 +6,7 @@ import type { ClusterView, RepairRequest } from '../../../electron/host/api.ts';
 import { useDialogs } from './dialogs.ts';
 import { useFleet } from './fleet.ts';
 import { canRepair, findRepair, type PageState } from './repair-buttons.ts';
+import { whyNotNow } from './guard.ts';
 
 export function readPageState(): PageState {
   const { allHosts: hosts, lab, operations } = useFleet();
@@ -21,10 +22,10 @@ export interface RepairOffer {
   run(): void;
 }
 
-export function toRepairButton({ capabilities, id }: ClusterView, { kind, request, text }: Offer): RepairOffer {
+export function toRepairButton({ id }: ClusterView, { kind, request, text }: Offer): RepairOffer {
   return {
-    // The repair of a capture only shows its commands.
-    text: capabilities.isLive || kind !== 'steps' ? text : `Show how to ${lowerFirst(text)}`,
+    // In a capture and in read-only mode, the repair only shows its commands.
+    text: whyNotNow('repair', id) === null || kind !== 'steps' ? text : `Show how to ${lowerFirst(text)}`,
     run: () => openRepair(id, request, kind === 'file'),
   };
 }
