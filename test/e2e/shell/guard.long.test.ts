@@ -26,7 +26,7 @@ after(async () => {
 
 /** These entries change no node. An edit of the diagram only changes the draft. */
 const HARMLESS =
-  /^(Open|Show|Copy|Simulate|Check shutdown|Test the network|Save as capture|Save support|Add another host|Mark as off|Turn on read-only|Prefer|Edit votes|Set votes)/;
+  /^(Open|Show|Copy|Simulate|Check shutdown|Test the network|Save as capture|Save support|Add another host|Mark as off|Turn on read-only|Prefer|Edit name|Edit subnet|Remove link)/;
 
 async function show(name: string): Promise<void> {
   for (const colorScheme of ['light', 'dark'] as const) {

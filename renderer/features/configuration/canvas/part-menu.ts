@@ -9,6 +9,7 @@ import { disabledBecause, type MenuItem } from '../../../shared/ui/guarded-entry
 import { offersQDevice } from '../../../shared/words/qdevice-words.ts';
 import { count } from '../../../shared/words/time.ts';
 import { useProcedures } from '../membership/procedures.ts';
+import { whyNotJoin } from '../../../shared/stores/guard.ts';
 import { listUnconnected, type Effect, type Gesture } from './gestures.ts';
 import { findLinkRoles } from './link-roles.ts';
 import type { CanvasDraft } from './use-diagram.ts';
@@ -85,7 +86,14 @@ function listEdits(parts: readonly string[], context: MenuContext): { edits: Men
     if (node.mark !== 'added') return { edits };
     const run = (): void =>
       useProcedures().start(cluster, { kind: 'add-node', node: ring.conf.nodelist[node.index ?? -1] ?? node });
-    return { edits: [...edits, { kind: 'item', text: 'Join…', icon: LogIn, run }], removal: remove(node.label) };
+    const join: MenuItem = {
+      kind: 'item',
+      text: 'Join…',
+      icon: LogIn,
+      ...disabledBecause(whyNotJoin(cluster.id)),
+      run,
+    };
+    return { edits: [...edits, join], removal: remove(node.label) };
   }
   const place = ring.links.findIndex(({ key, mark }) => key === part && mark !== 'removed');
   const own = findLinkRoles(ring, draft.facts.dialect, [], [])[place];

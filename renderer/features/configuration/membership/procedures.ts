@@ -85,7 +85,9 @@ export const useProcedures = defineStore('conf-procedures', () => {
 
   function start(cluster: ClusterView, edit: MembershipEdit): void {
     const clusterId = cluster.id;
-    if (edit.kind === 'add-node') joinRequest.value = { typed: edit.node };
+    const why = whyNotStarted(cluster, edit.kind);
+    if (why !== null) toasts.showRefusal(why);
+    else if (edit.kind === 'add-node') joinRequest.value = { typed: edit.node };
     else if (edit.kind === 'add-qdevice') addQDevice(cluster);
     else {
       keepDraft();
