@@ -145,7 +145,8 @@ export class Session implements Client {
   /** Asks the guard before a change. The back end asks too, but knows the read-only mode only if it was given the saved addresses. */
   async whyRefused(action: Action, cluster: ClusterView): Promise<string | null> {
     const marks = { [cluster.id]: { readOnly: await isMarkedReadOnly(this, this.#settings, cluster) } };
-    return whyRefused({ ...this.snapshot(), marks }, { action, id: cluster.id })?.message ?? null;
+    const { code, message = null } = whyRefused({ ...this.snapshot(), marks }, { action, id: cluster.id }) ?? {};
+    return code === 'read-only-mode' ? `${message} Choose "Allow changes" on its page in the app.` : message;
   }
 
   get #leftMs(): number {

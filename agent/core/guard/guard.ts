@@ -84,8 +84,9 @@ const checkMode: Check = ({ cluster, hosts, state: { clusters, marks, onlyReads 
     ...hosts.map(({ clusterId, host, id }) => clusters.find((own) => own.id === clusterId) ?? { id, name: host.name }),
   ];
   const marked = places.find(({ id }) => marks[id]?.readOnly === true);
-  const advice = 'Choose "Allow changes" on its page in the app.';
-  return refuse('read-only-mode', marked && `${marked.name} is in read-only mode. ${advice}`);
+  // Every page of a cluster has the button that ends the mode.
+  const advice = hosts.some(({ id }) => id === marked?.id) ? ' You can allow changes under Hosts.' : '';
+  return refuse('read-only-mode', marked && `${marked.name} is in read-only mode.${advice}`);
 };
 
 const checkRunningChange: Check = ({ action, cluster, hosts, rule: { waitsFor }, state: { operations } }) => {

@@ -6,8 +6,9 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
 import { trialDecision } from '../../shared/words/trial-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
 
@@ -39,6 +40,7 @@ async function end(how: 'keep' | 'roll-back'): Promise<void> {
 
 <template>
   <TrialQuestion
+    :cluster-id="cluster.id"
     :confirms="false"
     label="Stopped rollback timer"
     tone="bad"
@@ -53,28 +55,36 @@ async function end(how: 'keep' | 'roll-back'): Promise<void> {
       <p v-if="decision.harm !== ''" data-testid="trial-harm">{{ decision.harm }}</p>
     </template>
     <template #action>
-      <Button v-if="stopped.decided === 'confirmed'" variant="primary" :busy="ending !== null" @click="end('keep')">
+      <GuardedButton
+        v-if="stopped.decided === 'confirmed'"
+        variant="primary"
+        :busy="ending !== null"
+        :why="whyNotNow('end-change', cluster.id)"
+        @click="end('keep')"
+      >
         Finish the change
-      </Button>
-      <Button
+      </GuardedButton>
+      <GuardedButton
         v-else
         variant="primary"
         :busy="ending === 'roll-back'"
         :disabled="ending === 'keep'"
         data-testid="trial-back"
+        :why="whyNotNow('end-change', cluster.id)"
         @click="end('roll-back')"
       >
         {{ stopped.decided === 'open' ? 'Roll back now' : 'Finish the rollback' }}
-      </Button>
-      <Button
+      </GuardedButton>
+      <GuardedButton
         v-if="canKeep"
         :busy="ending === 'keep'"
         :disabled="ending === 'roll-back'"
         data-testid="trial-keep"
+        :why="whyNotNow('end-change', cluster.id)"
         @click="decision.keeping === 'override' ? (overridden = decision.losses) : end('keep')"
       >
         {{ decision.keeping === 'override' ? 'Keep anyway…' : 'Keep changes' }}
-      </Button>
+      </GuardedButton>
     </template>
   </TrialQuestion>
   <TrialOverrideDialog

@@ -8,9 +8,10 @@ import { backend } from '../../shared/connection/backend.ts';
 import { useNow } from '../../shared/design/environment.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
 import { count } from '../../shared/words/time.ts';
 import { trialDecision, trialStory, type TrialDecision } from '../../shared/words/trial-words.ts';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 import TrialHealth from './TrialHealth.vue';
 import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
@@ -54,6 +55,7 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
 
 <template>
   <TrialQuestion
+    :cluster-id="cluster.id"
     :confirms="confirms"
     label="Trial of corosync.conf"
     :tone="story.tone"
@@ -95,9 +97,14 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
       <p class="muted truncate" :title="trial.changes.join('\n')">{{ changes }} Applied by {{ appliedBy }}.</p>
     </template>
     <template v-if="story.offers === 'roll-back'" #action>
-      <Button variant="primary" data-testid="trial-back" @click="toasts.attempt('Could not roll back', rollBack)">
+      <GuardedButton
+        variant="primary"
+        data-testid="trial-back"
+        :why="whyNotNow('end-change', cluster.id)"
+        @click="toasts.attempt('Could not roll back', rollBack)"
+      >
         Roll back now
-      </Button>
+      </GuardedButton>
     </template>
   </TrialQuestion>
   <TrialOverrideDialog

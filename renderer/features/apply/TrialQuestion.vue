@@ -2,10 +2,12 @@
 import { computed, ref, useTemplateRef, watch } from 'vue';
 import { useNow } from '../../shared/design/environment.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
 
 /** Shows on every page how far a change on trial is, and at last asks whether it shall stay. The slots have the words. */
 const {
+  clusterId,
   confirms,
   label,
   rollsBackAtMs,
@@ -15,6 +17,7 @@ const {
   keep,
   rollBack,
 } = defineProps<{
+  clusterId: string;
   /** It waits for the confirmation. */
   confirms: boolean;
   /** Read by screen readers. */
@@ -83,34 +86,37 @@ async function end(how: 'keep' | 'roll-back'): Promise<void> {
       </div>
       <div class="answers">
         <!-- It stays available while Keep waits for the nodes. -->
-        <Button
+        <GuardedButton
           :variant="advice === 'roll-back' ? 'primary' : 'secondary'"
           :busy="ending === 'roll-back'"
           data-testid="trial-back"
+          :why="whyNotNow('end-change', clusterId)"
           @click="end('roll-back')"
         >
           Roll back now
-        </Button>
-        <Button
+        </GuardedButton>
+        <GuardedButton
           v-if="keeping === 'plain' || ending === 'keep'"
           class="keep"
           :variant="advice === 'keep' ? 'primary' : 'secondary'"
           :busy="ending === 'keep'"
           :disabled="ending === 'roll-back'"
           data-testid="trial-keep"
+          :why="whyNotNow('end-change', clusterId)"
           @click="end('keep')"
         >
           {{ ending === 'keep' ? 'Verifying…' : 'Keep changes' }}
-        </Button>
-        <Button
+        </GuardedButton>
+        <GuardedButton
           v-else-if="keeping === 'override'"
           class="keep"
           :disabled="ending !== null"
           data-testid="trial-override"
+          :why="whyNotNow('end-change', clusterId)"
           @click="emit('override')"
         >
           Keep anyway…
-        </Button>
+        </GuardedButton>
       </div>
     </template>
     <template v-else>

@@ -15,6 +15,7 @@ const PHASES = {
 
 <template>
   <TrialQuestion
+    :cluster-id="cluster.id"
     :confirms="open.phase === 'confirm'"
     label="Firewall trial"
     :rolls-back-at-ms="open.remainingMs === null ? null : open.atMs + open.remainingMs"

@@ -123,8 +123,8 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...ofHost,
     ...ofRing,
     { kind: 'line' },
-    ...standby,
     ...offEntries(cluster, member),
+    ...standby,
     ...rollingEntries(cluster, name),
     ...ofAgent,
     ...procedureEntries(cluster, 'addressChange', {

@@ -65,7 +65,7 @@ test('read-only mode disables every change with its reason, and no gesture opens
   assert.deepEqual(await accessibilityProblems(page), []);
   await at('view-list').click();
   await at('node-pve2').click();
-  await page.keyboard.press('Delete');
+  await at('node-pve2').getByRole('button').first().press('Delete');
   await page.getByText('This is not possible now').waitFor();
   assert.equal(await page.getByRole('dialog').count(), 0);
   assert.ok(await at('remove-node').isDisabled());
@@ -117,7 +117,7 @@ test('an offline node disables only what needs it', async () => {
   await demo.api.labKill('pve3');
   await at('node-pve3').and(view.page.locator('[data-state="absent"]')).waitFor();
   const { enabled, text } = await readNodeMenu('pve3', 'offline-node');
-  assert.deepEqual(enabled, ['Put in maintenance mode…', 'Wake pve3…', 'Remove pve3 from pve-demo…']);
+  assert.deepEqual(enabled, ['Wake pve3…', 'Put in maintenance mode…', 'Remove pve3 from pve-demo…']);
   assert.match(text, /This needs all nodes, and pve3 is offline/);
   assert.deepEqual(view.complaints, []);
 });
