@@ -15,9 +15,9 @@ export interface Step {
   readonly command: string | null;
   readonly state: StepState;
   readonly output: readonly string[];
-  /** The results of the checks that it ran. Older agents do not send them. */
+  /** The results of the checks that it ran. */
   readonly checks?: readonly Check[] | undefined;
-  /** Set on a failed step when it is known. Older agents do not send it. */
+  /** Set on a failed step when it is known. */
   readonly cause?: Cause | undefined;
 }
 
@@ -52,11 +52,11 @@ export interface Check {
   readonly state: 'pass' | 'warn' | 'fail';
   /** The finding and, unless it passed, the next step for a person. */
   readonly detail: string;
-  /** Set on a failed check when it is known. Older agents do not send it. */
+  /** Set on a failed check when it is known. */
   readonly cause?: Cause | undefined;
   /** The host that it is about, where several hosts are checked together. */
   readonly host?: string;
-  /** The detail for the window, where `detail` names the flags of a command. Older agents do not send it. */
+  /** The detail for the window, where `detail` names the flags of a command. */
   readonly detailInApp?: string;
 }
 

@@ -30,7 +30,6 @@ export type GuestRequest =
   | { readonly kind: 'destroy'; readonly vmid: number; readonly destroy: DestroyRequest }
   | { readonly kind: 'create'; readonly guest: NewGuest }
   | { readonly kind: 'restore'; readonly restore: RestoreRequest }
-  // An agent without the call `guestDetails` is older, and ignores the following kinds.
   | { readonly kind: 'template' | 'update-cloud-init'; readonly vmid: number; readonly by?: string | undefined }
   | { readonly kind: 'clone'; readonly vmid: number; readonly clone: CloneRequest }
   | { readonly kind: 'import-disk'; readonly vmid: number; readonly disk: ImportRequest }

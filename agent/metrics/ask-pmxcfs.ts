@@ -7,7 +7,7 @@ const ANSWER_MS = 2_000;
 
 type Calls = Pick<FileSystemControl, 'status'> & LinkControl;
 
-/** Null when pmxcfs does not run, does not answer in time, or is an older one without this call. */
+/** Null when pmxcfs does not run, or does not answer in time. */
 export async function askPmxcfs<T>(
   { fileSystemSocket }: NodeLayout,
   call: (pmxcfs: SocketClient<Calls>['remote']) => Promise<T>,

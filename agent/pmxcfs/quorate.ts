@@ -12,7 +12,6 @@ export function quorateWithTree<S extends Shown>(
   tree: Pick<FileSystemStatus, 'accepting' | 'mode'> | null,
 ): S {
   const { quorum } = status;
-  // A pmxcfs of an older release does not report `accepting`: then its mode decides.
   const takesWrites = tree !== null && tree.mode === 'cluster' && tree.accepting !== false;
   if (!quorum.quorate || takesWrites) return status;
   const flags = quorum.flags.filter((flag) => flag !== 'Quorate');

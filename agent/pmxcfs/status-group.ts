@@ -26,7 +26,7 @@ const storeProblem = z.object({
   step: z.string(),
   restart: z.exactOptional(z.object({ first: z.string(), command: z.string() })),
 });
-/** A node that changes the value of this key asks all others to send at once. Older agents have no such key, and do not answer. */
+/** A node that changes the value of this key asks all others to send at once. */
 const POLL = 'poll';
 /** A node that owes a message and has sent none for this time is not responding. */
 const SILENT_MS = 6_000;

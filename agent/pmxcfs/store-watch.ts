@@ -15,7 +15,7 @@ export interface StoreEvidence {
   readonly hasQuorum: boolean;
   /** The nodes whose pmxcfs takes part in the replication; null while that is unknown. */
   readonly replicas: readonly number[] | null;
-  /** The problems that the nodes have found on their own disks. Older agents publish none. */
+  /** The problems that the nodes have found on their own disks. */
   readonly published: ReadonlyMap<number, StoreProblem>;
   /** The nodes whose pmxcfs is a member and does not respond. */
   readonly silent: readonly number[];

@@ -62,7 +62,6 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
   const sayComing = (socket: Socket, key: KeyObject, plan: ProbePlan, link: number): void => {
     const leader = plan.hosts.find(({ id }) => id === plan.leader);
     const to = leader?.addresses.find((one) => one.link === link);
-    // Earlier releases would take this for the first packet of the test.
     if (plan.comingMs === undefined || to === undefined || isIP(to.address) === 0) return;
     socket.send(comingPacket(key, plan.id, self, link), to.port, to.address, () => undefined);
   };

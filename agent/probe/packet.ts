@@ -39,7 +39,7 @@ export interface Packet {
   readonly echo: { readonly sentAt: number; readonly heldMs: number } | null;
   /** The previous packet to the receiver left later than its `sentAt`. */
   readonly wasLate: boolean;
-  /** The sender counts empty packets at its engine's port. Earlier releases count only those of the test. */
+  /** The sender counts empty packets at its engine's port. */
   readonly countsEmpty?: boolean;
   /** A plan for a host that does not know of the test yet, or a part of a report. */
   readonly text: string;

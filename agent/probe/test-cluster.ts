@@ -111,7 +111,7 @@ interface Ticket {
   readonly nodeId: number;
   readonly conf: string;
   readonly authkey: string | null;
-  /** The ids of the members that are in the ring. Missing from older agents. */
+  /** The ids of the members that are in the ring. */
   readonly inRing?: readonly number[];
 }
 

@@ -40,7 +40,8 @@ import type { ArmedWatchdog } from '../core/health/cluster/facts.ts';
 import type { SetAsideSummary } from '../core/health/set-aside.ts';
 import type { HealthProblem } from '../core/health/node/reported.ts';
 import type { RejectedConf } from '../core/health/observation/observation.ts';
-import type { ReportedFinding, StoredFinding } from '../core/health/older-findings.ts';
+import type { NodeFinding } from '../core/health/node/fault.ts';
+import type { StoredFinding } from '../core/health/older-findings.ts';
 import type { NodeSeries, SeriesQuery } from '../core/health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
 import type { SetAsideApi } from '../changes/set-aside/review.ts';
@@ -101,7 +102,10 @@ export interface AgentHello {
   readonly hostname: string;
 }
 
-/** The state of a node. The whole report is sent on every change. */
+/**
+ * The state of a node. The whole report is sent on every change. The required fields are the basic ones, which every release sends: the app
+ * also reads this type from captures, and from a node that waits for its upgrade.
+ */
 export interface NodeReport {
   readonly hostname: string;
   readonly agentVersion: string;
@@ -119,22 +123,21 @@ export interface NodeReport {
   readonly fileSystem: FileSystemStatus | null;
   /** The config_version of /etc/corosync/corosync.conf; null when there is none. */
   readonly localConfigVersion: number | null;
-  /** That file comes from a repair, and is not in /etc/pve yet. Missing from agents without "pvecm conf install". */
+  /** That file comes from a repair, and is not in /etc/pve yet. */
   readonly hasRepairedConf?: boolean;
-  /** Keeps the engine from starting. Missing from agents up to 0.4.0, which do not honor it. */
+  /** Keeps the engine from starting. */
   readonly hold?: Hold | null;
   /** Set while the node leaves its cluster, or was removed from it while it was away. */
   readonly leftCluster: LeftCluster | null;
   /** A newer corosync.conf that this node does not run, or null. */
   readonly rejectedConf: RejectedConf | null;
   /**
-   * Why this node does not take part in its cluster, or what is wrong with its machine; else null. Missing from older agents and on
-   * hosts without an agent.
+   * Why this node does not take part in its cluster, or what is wrong with its machine; else null. Missing on hosts without an agent.
    */
   readonly trouble?: HealthProblem | null;
-  /** The findings of which `trouble` is the summary. Missing from older agents and on hosts without an agent. */
-  readonly findings?: readonly ReportedFinding[];
-  /** A sentence about the open change of the cluster, of any kind, or null. Missing from older agents and on hosts without an agent. */
+  /** The findings of which `trouble` is the summary. Missing on hosts without an agent. */
+  readonly findings?: readonly NodeFinding[];
+  /** A sentence about the open change of the cluster, of any kind, or null. Missing on hosts without an agent. */
   readonly underWay?: string | null;
   /** A task of this node is restarting its services. */
   readonly isChanging?: boolean;
@@ -142,23 +145,23 @@ export interface NodeReport {
   readonly joining?: readonly number[];
   /** The open apply of corosync.conf, or null. */
   readonly apply: OpenApply | null;
-  /** The open change of the firewall, or null. Missing from older agents and on hosts without an agent. */
+  /** The open change of the firewall, or null. Missing on hosts without an agent. */
   readonly firewallChange?: OpenFirewallChange | null;
-  /** Missing from older agents, before the first measurement, and on hosts without an agent. */
+  /** Missing before the first measurement, and on hosts without an agent. */
   readonly load?: MachineLoad;
-  /** The guests of each node that has some, as the tree tells it. Missing from older agents and on hosts without an agent. */
+  /** The guests of each node that has some, as the tree tells it. Missing on hosts without an agent. */
   readonly guests?: readonly NodeGuests[];
-  /** Why guests of this node have not started: a sentence while they wait for quorum. Missing from older agents. */
+  /** Why guests of this node have not started: a sentence while they wait for quorum. */
   readonly guestsWaiting?: string | null;
-  /** The nodes of the cluster that are in standby. Missing from older agents, and while it cannot be read. */
+  /** The nodes of the cluster that are in standby. Missing while it cannot be read. */
   readonly standby?: readonly Standby[];
-  /** The acknowledged events in /etc/pve. Missing if there are none, and from older agents. */
+  /** The acknowledged events in /etc/pve. Missing if there are none. */
   readonly acknowledged?: readonly Acknowledgement[];
-  /** The merges whose discarded changes are not dismissed. Missing from older agents, and while /etc/pve cannot be read. */
+  /** The merges whose discarded changes are not dismissed. Missing while /etc/pve cannot be read. */
   readonly setAside?: readonly SetAsideSummary[];
-  /** Only while the node lacks the votes for quorum, and has a watchdog that resets it then. Missing from older agents. */
+  /** Only while the node lacks the votes for quorum, and has a watchdog that resets it then. */
   readonly watchdog?: ArmedWatchdog;
-  /** The same watchdog, also while the node has quorum. Missing from older agents. */
+  /** The same watchdog, also while the node has quorum. */
   readonly armedWatchdog?: ArmedWatchdog;
 }
 
@@ -175,7 +178,7 @@ interface ConfFiles {
   readonly local: ConfFile | null; // /etc/corosync/corosync.conf
   /** The text of `rejectedConf`. */
   readonly rejected: ConfFile | null;
-  /** The highest config_version that any node has had. Only on request, and not from older agents. */
+  /** The highest config_version that any node has had. Only on request. */
   readonly highestVersion?: number | null;
 }
 
@@ -235,7 +238,7 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   confHistory(): Promise<EndedApply[]>;
 
   list(path: string): Promise<TreeEntry[]>;
-  /** Some entries of a folder, which may be a very large one. Missing in older agents. */
+  /** Some entries of a folder, which may be a very large one. */
   listPage(path: string, query: PageQuery): Promise<Page<TreeEntry>>;
   /** Contents in base64. */
   read(path: string): Promise<string>;
@@ -251,7 +254,7 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   /** Null when this node does not have it. */
   fileVersion(id: string): Promise<StoredVersion | null>;
 
-  /** `author`, here and below: the person who asks. Older desktops do not say it. */
+  /** `author`, here and below: the person who asks. */
   createCluster(operation: string, request: CreateRequest, author?: string): Promise<void>;
   /** Called on the new node: checks whether it could join. */
   preflightJoin(request: {
@@ -261,7 +264,7 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   }): Promise<Check[]>;
   /**
    * Called on a member: checks whether it would accept this node, and chooses its id and addresses. `more`: nodes that are to join at
-   * the same time. An older agent looks at the first one alone, and its answer has no `places`.
+   * the same time.
    */
   preflightAdd(request: AddNodeRequest, more?: readonly AddNodeRequest[]): Promise<AddPreflight>;
   /**
@@ -270,20 +273,17 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
    */
   addNode(operation: string, request: AddNodeRequest, more?: readonly AddNodeRequest[]): Promise<JoinTicket>;
   /**
-   * Called on a member: has the members roll back from a join that fails, before their own time is over. Those of the first release
-   * do not roll back by themselves.
+   * Called on a member: has the members roll back from a join that fails, before their own time is over.
    */
   undoAddNode(operation: string, request: { readonly nodeId: number }): Promise<void>;
   /** Called on the new node: the paths of the files that would come along. */
   belongings(): Promise<string[]>;
   /**
-   * Called on a member: a sentence for each guest among them, and for each file that the cluster has already. An older app sends no
-   * `guests`, and an older agent ignores them.
+   * Called on a member: a sentence for each guest among them, and for each file that the cluster has already.
    */
   planArrival(paths: readonly string[], guests?: NewcomerGuests): Promise<readonly string[]>;
   /**
-   * Says what removing this node would do, and changes nothing. `node`: its name or id. `more`: nodes that leave with it. An older
-   * agent plans the first one alone, and its plan has no `nodes`.
+   * Says what removing this node would do, and changes nothing. `node`: its name or id. `more`: nodes that leave with it.
    */
   planRemoval(node: string, more?: readonly string[]): Promise<RemovalPlan>;
   /** Resolves when the others run without it and its traces are removed. */
@@ -299,7 +299,7 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   probeNetwork(operation: string, request: ProbeRequest): Promise<readonly HostReport[]>;
   /** The reports until now, of a test that runs; empty when none does. */
   probeReports(operation: string): readonly HostReport[];
-  /** Round trip, loss and retransmits of this node over time. Missing in older agents. */
+  /** Round trip, loss and retransmits of this node over time. */
   linkHistory(query: SeriesQuery): Promise<NodeSeries>;
   /** Installs the distribution's package of Corosync, unless it is installed. */
   installCorosync(operation: string, author?: string): Promise<void>;
@@ -307,18 +307,18 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   joinCluster(operation: string, ticket: JoinTicket, author?: string): Promise<void>;
   /**
    * The guests whose files are in the folders of these nodes; with none, those of all nodes. How a guest runs is known best by its own
-   * node. Missing in older agents, like all calls on guests.
+   * node.
    */
   guests(nodes: readonly string[]): Promise<readonly GuestReport[]>;
-  /** All that the page of a guest shows. `triesSsh`: also connects to its SSH port. Missing in older agents. */
+  /** All that the page of a guest shows. `triesSsh`: also connects to its SSH port. */
   guestDetails(vmid: number, triesSsh: boolean): Promise<GuestDetails>;
-  /** The numbers that a new guest should not get. It searches the storages of all nodes. Missing in older agents. */
+  /** The numbers that a new guest should not get. It searches the storages of all nodes. */
   takenNumbers(): Promise<GuestNumbers>;
   /** The storages, images and bridges of this node. */
   guestMaterial(): Promise<GuestMaterial>;
   /** Changes a guest of this node, or makes one. Resolves to sentences for the person. */
   changeGuest(operation: string, request: GuestRequest): Promise<readonly string[]>;
-  /** The firewall of every node, as this one knows it. Missing in older agents, like all calls on the firewall. */
+  /** The firewall of every node, as this one knows it. */
   firewall(): Promise<FirewallState>;
   /** Resolves when every node has the rules. Every node rolls back unless they are confirmed in time. */
   applyFirewall(operation: string, request: FirewallRequest): Promise<void>;
@@ -330,13 +330,13 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   /** Rolls back the open change. Resolves to a sentence when every node has rolled back. */
   undoFirewall(author: string): Promise<string>;
   reaches(question: ReachQuestion): Promise<ReachAnswer>;
-  /** Stores in the tree that a node, by its name, is in standby or no longer. Missing in older agents. */
+  /** Stores in the tree that a node, by its name, is in standby or no longer. */
   markStandby(request: { readonly node: string; readonly isStandby: boolean; readonly author: string }): Promise<void>;
   /** The log of tasks, the newest first. */
   tasks(query: TaskQuery): Promise<readonly Task[]>;
   /** Stores the findings of the app's check-up for `pvecm status`. Resolves to false when /etc/pve has not taken them. */
   keepCheckup(findings: readonly StoredFinding[]): Promise<boolean>;
-  /** Stores in the tree that these events are acknowledged. Missing in older agents. */
+  /** Stores in the tree that these events are acknowledged. */
   acknowledge(events: readonly Acknowledgement[]): Promise<void>;
   /** Cancels an operation at its next safe point. */
   cancel(operation: string): void;

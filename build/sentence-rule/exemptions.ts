@@ -3,7 +3,7 @@ import { matchesGlob, relative } from 'node:path';
 import { project } from '../project.ts';
 
 const EXEMPT = [
-  // It converts the text of older agents and of stored records into fields.
+  // It converts the text of stored records into fields.
   'agent/core/health/older-findings.ts',
   // These work on letters, whatever the text says: the capital and the full stop, escapes, and what a person types into a search box.
   'agent/core/{typography,visible-text,shell-word,search-text}.ts',

@@ -169,7 +169,7 @@ function formatChange({ plan, present }: Change, namesChoices: boolean): string 
 }
 
 function toJson({ plan, present }: Change): unknown {
-  const { changes, consequences = [], fromVersion, ha, method, nodes, text, timers = null, version, warnings } = plan;
+  const { changes, consequences, fromVersion, ha, method, nodes, text, timers = null, version, warnings } = plan;
   const hideKeys = createKeyFilter(present, text);
   const shown = { fromVersion, version, method, changes, consequences, nodes, warnings, ha, timers };
   const whole = { ...shown, choices: listChoices(plan), diff: unifiedDiff(present, text, hideKeys) };

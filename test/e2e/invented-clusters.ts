@@ -50,8 +50,6 @@ export interface InventedCluster {
   readonly report?: Partial<NodeReport>;
   /** Numbers other measurements, for a cluster that is shown again and again. */
   readonly round?: number;
-  /** The nodes have an older agent, which reports neither load nor guests. */
-  readonly olderAgents?: boolean;
   /** The nodes have neither our agent nor /etc/pve. */
   readonly isPlain?: boolean;
 }
@@ -184,14 +182,12 @@ export function inventedReport(cluster: InventedCluster, self: number): NodeRepo
     leftCluster: null,
     rejectedConf: null,
     apply: null,
-    ...(cluster.olderAgents !== true && {
-      load: {
-        cpu: (((self + round) * 29) % 83) / 100,
-        memoryUsed: (((self * 37 + round) % 71) + 9) * 1e9,
-        memoryTotal: 100e9,
-      },
-      guests: range(nodes).map((node) => ({ node: `${prefix}${node}`, guests: (node * 3) % 8 })),
-    }),
+    load: {
+      cpu: (((self + round) * 29) % 83) / 100,
+      memoryUsed: (((self * 37 + round) % 71) + 9) * 1e9,
+      memoryTotal: 100e9,
+    },
+    guests: range(nodes).map((node) => ({ node: `${prefix}${node}`, guests: (node * 3) % 8 })),
     ...report,
   };
 }

@@ -40,6 +40,7 @@ const material: GuestMaterial = {
       free: 412 * GIB,
       total: 900 * GIB,
       isoFolder: '/var/lib/vz/template/iso',
+      folders: { import: '/var/lib/vz/import', vztmpl: '/var/lib/vz/template/cache' },
     },
     {
       id: 'nas',
@@ -48,6 +49,7 @@ const material: GuestMaterial = {
       free: 3200 * GIB,
       total: 8000 * GIB,
       isoFolder: '/mnt/nas/template/iso',
+      folders: { import: '/mnt/nas/import', vztmpl: '/mnt/nas/template/cache' },
     },
   ],
   volumes: [

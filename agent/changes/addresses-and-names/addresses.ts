@@ -32,7 +32,7 @@ import type { Stage } from '../../core/rollout/record.ts';
 import { checkNodeAddress } from '../../core/conf/valid-names.ts';
 import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { quote } from '../../core/shell-word.ts';
-import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
+import { joinMemberNames, numbered, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 /** Addresses by the name or the id of a node. */
 type Addresses = Readonly<Record<string, string>>;
@@ -82,7 +82,7 @@ const PROOF_MS = 25_000;
 /** The plan, or why it cannot be done. */
 export function planAddresses(known: Known, request: AddressRequest): Result<AddressPlan, string> {
   const { present, status } = known;
-  const refusal = whyNotNow(known, request) ?? whyOtherAgents(known) ?? whyNoReload(known);
+  const refusal = whyNotNow(known, request) ?? whyNoReload(known);
   if (refusal !== null) return err(refusal);
   const { nodelist } = model(parse(present));
   const wanted = request.kind === 'remove-link' ? ok(new Map<number, string>()) : addressesOf(known, request.addresses);

@@ -4,7 +4,6 @@
  */
 import { listedNodes } from '../../core/engine/settings.ts';
 import { lowerFirst } from '../../core/typography.ts';
-import { agentVersion } from '../../os/program.ts';
 import { err } from '../../core/result.ts';
 import { changeableConf, endedApplies } from '../edit-conf/apply.ts';
 import type { Node } from '../../node/node.ts';
@@ -35,7 +34,6 @@ export async function knownOf(node: Node): Promise<Known> {
     builds: installedReader(status.engine).builds,
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
-    agent: agentVersion(),
   };
 }
 

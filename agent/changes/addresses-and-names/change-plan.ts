@@ -24,10 +24,7 @@ export interface ChangePlan
   readonly steps: readonly PlannedStep[];
 }
 
-export interface Known extends Pick<KnownConf, 'builds' | 'status' | 'present' | 'facts' | 'history'> {
-  /** Version of the agent that asks. */
-  readonly agent: string;
-}
+export interface Known extends Pick<KnownConf, 'builds' | 'status' | 'present' | 'facts' | 'history'> {}
 
 /** Gives each file a config_version of its own, above every one that a node has seen. */
 export function numbered(
@@ -54,11 +51,3 @@ export const WRITE: PlannedStep = {
 
 export const joinMemberNames = (members: readonly MemberStatus[]): string =>
   members.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
-
-/** Why the nodes in the ring cannot all take part, or null: an older agent does not know every stage. */
-export function whyOtherAgents({ agent, facts, status }: Known): string | null {
-  const others = status.members.filter(({ nodeId, state }) => state === 'member' && facts.get(nodeId)?.agent !== agent);
-  return others.length === 0
-    ? null
-    : `${joinMemberNames(others)} runs a different agent version than this node (${agent}). Install the same version on every node first.`;
-}

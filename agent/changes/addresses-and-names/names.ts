@@ -11,7 +11,7 @@ import { checkClusterName } from '../../core/conf/valid-names.ts';
 import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { quote, quoteAll } from '../../core/shell-word.ts';
 import { NODE_LISTS } from './node-lists.ts';
-import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
+import { joinMemberNames, numbered, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 export type NameRequest =
   | { readonly kind: 'rename-node'; readonly from: string; readonly to: string }
@@ -115,7 +115,7 @@ function planned(
   after: string,
   plan: Omit<NamePlan, keyof ReturnType<typeof numbered>>,
 ): Result<NamePlan, string> {
-  const refusal = whyOtherAgents(known) ?? (plan.method === 'reload' ? whyNoReload(known) : null);
+  const refusal = plan.method === 'reload' ? whyNoReload(known) : null;
   if (refusal !== null) return err(refusal);
   const dialect = dialectOfEngine(known.status.engine);
   const [fault] = findEngineErrors(after, { dialect, builds: known.builds });

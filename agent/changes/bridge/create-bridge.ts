@@ -125,7 +125,7 @@ export async function createBridge(
       for (const { call, name } of present) {
         const card = changing.find(({ node }) => node === name)?.card ?? null;
         if (card === null) continue;
-        // A node with an older agent cannot be asked.
+        // A node that has refused the plan may not answer.
         const peer =
           present.find(
             (one) =>

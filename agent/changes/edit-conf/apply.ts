@@ -3,7 +3,6 @@
  * end-apply.ts ends it.
  */
 import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
-import { listed } from '../../core/conf/named-node.ts';
 import { whyNotForBuilds } from '../../core/conf/upgrade.ts';
 import type { RollbackCause } from '../../core/conf/rollback-cause.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
@@ -19,7 +18,6 @@ import {
   runPreflight,
   type Preflight,
 } from '../../core/health/baseline/preflight.ts';
-import { changesQDevice } from '../../core/health/baseline/promises.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { installedReader } from '../../node/packages/installed-build.ts';
@@ -89,7 +87,7 @@ export interface OpenApply {
   readonly changes: readonly string[];
   /** Milliseconds until this node rolls back by its own clock; null where the file is not on trial here. */
   readonly remainingMs: number | null;
-  /** The time in which the nodes form a membership with either file (`evidenceTimeouts`). An older agent does not say. */
+  /** The time in which the nodes form a membership with either file (`evidenceTimeouts`). */
   readonly membershipMs?: number;
 }
 
@@ -199,17 +197,10 @@ async function planWithNodes(node: Node, wanted: PlanRequest) {
   // Simulated nodes answer no questions.
   const authkeyFault = asked.length === 0 ? ok(null) : findAuthkeyFault(known);
   if (!authkeyFault.ok) throw new RefusedByNode(withoutFullStop(authkeyFault.error));
-  const older = inRing.filter(({ nodeId }) => facts.get(nodeId)?.answersHealth !== true).map(({ name }) => name);
-  const staleClients =
-    status.engine === 'corosync' && older.length > 0 && changesQDevice(present, after)
-      ? [
-          `The older agent on ${listed(older)} may not restart corosync-qdevice. Upgrade it first, or restart that service there.`,
-        ]
-      : [];
   const checked: ApplyPlan = {
     ...withNewAuthkey(held.value, authkeyFault.value),
     ...(hasRollbackFault(known) && { isRollbackUnsafe: true }),
-    warnings: [...held.value.warnings, ...silent, ...preflight.value, ...staleClients],
+    warnings: [...held.value.warnings, ...silent, ...preflight.value],
   };
   return { plan: checked, answers };
 }

@@ -49,7 +49,7 @@ export interface PlanAnswer {
   readonly machine: OwnMachine;
   /** For a new authkey (sealed-key.ts). */
   readonly publicKey?: string | undefined;
-  /** The installed Corosync, where that is the engine. Missing from older agents, like `preflight`. */
+  /** The installed Corosync, where that is the engine. */
   readonly builds?: Builds | undefined;
   readonly preflight?: PreflightFacts | undefined;
 }

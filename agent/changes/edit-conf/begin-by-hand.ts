@@ -13,8 +13,7 @@ import { beginRollout, RolloutOpen } from '../../rollout/store.ts';
 
 /**
  * How long the other nodes wait before they begin the rollout. The node on which the file was written begins at once, because
- * it knows the author, but it may have died. The time must stay below 15 s: then nodes of the first release install a file to
- * which nobody has objected.
+ * it knows the author, but it may have died.
  */
 const BY_OTHERS_MS = 1_000;
 /**
@@ -22,8 +21,6 @@ const BY_OTHERS_MS = 1_000;
  * before it begins that second rollout.
  */
 const ONCE_MORE_MS = 15_000;
-/** Earlier releases install a file within this time, when no node objects. */
-const OLDER_MS = 20_000;
 
 export class BeginByHand {
   readonly #ports: ConfPartPorts;
@@ -31,14 +28,9 @@ export class BeginByHand {
   #found = { text: '', since: 0 };
   #written: { readonly text: string; readonly writer: Writer } | null = null;
   #said = '';
-  #accepted: string | null = null;
 
   constructor(ports: ConfPartPorts) {
     this.#ports = ports;
-  }
-
-  get accepted(): string | null {
-    return this.#accepted;
   }
 
   /** A program on this node has written the file. */
@@ -49,7 +41,6 @@ export class BeginByHand {
   /** The tree has this node's file. */
   settled(): void {
     this.#found = { text: '', since: 0 };
-    this.#accepted = null;
   }
 
   /** `text`: the tree's file; `local`: this node's. True when it must be called again soon. */
@@ -60,7 +51,6 @@ export class BeginByHand {
     if (notNewer !== null) return this.#putBack(text, local, notNewer, seen);
     // This node was away and has an older file than the others: it must not put that file into the tree.
     if (isOutdated(local, digest(text), seen)) return false;
-    if (await this.#isOlders(text, seen)) return true;
     const isOnceMore = confirmed.triesAgain(text);
     if (isOnceMore && (await startFault(text, engine.kind())) !== null) {
       this.#found = { text, since: monotonic() };
@@ -79,21 +69,6 @@ export class BeginByHand {
       if (!(error instanceof RolloutOpen || error instanceof ConfChanged)) throw error;
     }
     return true;
-  }
-
-  /**
-   * Tells whether a node with an older agent has written the file. Such a node installs the file without a rollout, and its
-   * "pvecm addnode" fails when it finds one. This node takes the file as soon as that node runs it.
-   */
-  async #isOlders(text: string, { facts }: Look): Promise<boolean> {
-    const { engine, monotonic, startFault, tree } = this.#ports;
-    const { writer } = await tree.stat(TREE_CONF);
-    const told = writer === undefined ? undefined : facts.get(writer);
-    const isOlder = told !== undefined && told.rollsOutEdits !== true;
-    const isTheirs =
-      isOlder && monotonic() - this.#found.since < OLDER_MS && (await startFault(text, engine.kind())) === null;
-    this.#accepted = isTheirs ? text : null;
-    return isTheirs;
   }
 
   async #unknown(text: string, { nameOf }: Look): Promise<Writer> {

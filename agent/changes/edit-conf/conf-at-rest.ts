@@ -49,11 +49,6 @@ export class ConfAtRest {
     this.#byHand.wroteHere(text, writer);
   }
 
-  /** A file that nodes with older agents may install. */
-  get accepted(): string | null {
-    return this.#byHand.accepted;
-  }
-
   /** Called while nothing is under way. Returns true to be called again soon. */
   async look(seen: Look): Promise<boolean> {
     const { treeConf, rollout } = seen;

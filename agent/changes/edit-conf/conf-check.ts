@@ -75,7 +75,7 @@ async function readServiceFacts({ stack }: ConfPartPorts): Promise<PreflightFact
   return { runsDlm, maskedServices, sbdStart };
 }
 
-/** A fault of the new file is not among them: `whyNotHere` refuses it, also towards older agents. */
+/** A fault of the new file is not among them: `whyNotHere` refuses it. */
 export async function readPreflightFacts(ports: ConfPartPorts, before: string, after: string): Promise<PreflightFacts> {
   const { disk, engine, sealingKey, startFault } = ports;
   // A rollback restores this node's own file, which may differ from the cluster's.

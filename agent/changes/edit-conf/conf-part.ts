@@ -61,30 +61,17 @@ export class ConfPart implements PartOnTrial {
   get deadline(): number | null {
     return this.#trial.deadline;
   }
-  facts(): Pick<
-    NodeFacts,
-    'disk' | 'running' | 'kept' | 'rollsOutEdits' | 'answersPlans' | 'answersHealth' | 'verdict'
-  > {
+  facts(): Pick<NodeFacts, 'disk' | 'running' | 'kept' | 'answersPlans' | 'answersHealth'> {
     const { disk, engine, digest } = this.#ports;
     const text = disk.readConf();
     const { state, configVersion } = engine.status();
     const kept = engine.startupSettings?.() ?? null;
-    const refused = this.#ports.refusal();
-    const accepted = this.#atRest.accepted;
     return {
-      rollsOutEdits: true,
       ...(this.#ports.machine !== undefined && { answersPlans: true as const }),
       ...(this.#ports.stack !== undefined && { answersHealth: true as const }),
-      ...(accepted !== null && { verdict: { digest: digest(accepted), fault: null } }),
       disk: text === null ? null : { version: versionOf(text), digest: digest(text) },
       running: state.kind === 'down' ? null : configVersion,
       ...(kept !== null && { kept }),
-      // Tell older nodes which file was refused. Nodes of the first release install a file of the tree when nobody has objected
-      // for 15 s, counted from the first time that they saw it. They would install a refused file at once when somebody writes
-      // it again.
-      ...(refused !== null && {
-        verdict: { digest: digest(refused.text), fault: { reason: refused.reason, line: refused.line } },
-      }),
     };
   }
 

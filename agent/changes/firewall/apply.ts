@@ -50,14 +50,6 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
     const foreign = node.whyForeign();
     if (foreign !== null) throw new Error(foreign);
     const { status } = await changeableConf(node);
-    const facts = await allFacts(node.tree);
-    const older = status.members.filter(
-      ({ nodeId, state }) => state === 'member' && facts.get(nodeId)?.firewall === undefined,
-    );
-    if (older.length > 0) {
-      const names = older.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
-      throw new Error(`the agent on ${names} is older and does not support the firewall: upgrade it first`);
-    }
     const files = await Promise.all(request.files.map((file) => changedFile(node, file)));
     await checkGuestFiles(node, request.files);
     for (const { path } of files) say(path);
@@ -69,7 +61,7 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
       stages: [
         { name: 'check', withinMs: CHECK_MS },
         { name: 'load', withinMs: LOAD_MS },
-        // Every node has the rules now, and tries new flows. The stage keeps its name, because older agents refuse any other.
+        // Every node has the rules now, and tries new flows.
         { name: 'load', withinMs: PROVE_MS },
         { name: 'confirm', withinMs: request.confirmWithinMs },
       ] satisfies Stage[],

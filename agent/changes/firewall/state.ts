@@ -23,12 +23,12 @@ export interface FirewallRequest {
 
 export interface NodeFirewall {
   readonly node: string;
-  /** `unknown`: the node is away, or its agent is too old to report it. */
+  /** `unknown`: the node is away, or has not reported it yet. */
   readonly state: 'on' | 'off' | 'unknown';
   /** Since when, in milliseconds since 1970, by that node's clock. */
   readonly sinceMs: number | null;
   readonly refusal: FirewallRefusal | null;
-  /** The facts that its given rules are made from. Missing when that is not known, and from older agents. */
+  /** The facts that its given rules are made from. Missing when that is not known. */
   readonly surroundings?: Surroundings;
 }
 
@@ -72,7 +72,7 @@ export interface GuestFirewall {
 }
 
 export interface FirewallState {
-  /** The flows that the nodes need, and that a rule may block. Missing from older agents. */
+  /** The flows that the nodes need, and that a rule may block. */
   readonly flows?: readonly Flow[];
   readonly nodes: readonly NodeFirewall[];
   /** Missing where the agent is older, and on Proxmox VE. */

@@ -174,8 +174,7 @@ async function create(
     const vmids = items.flatMap((item) =>
       item.kind === 'guest' && (item.nodes?.includes(name) ?? true) ? [item.guest.vmid] : [],
     );
-    // An older agent has no such call, and does not say which guests it cannot start either.
-    if (vmids.length > 0 && (await part.facts([])).cannotStart !== undefined) await part.installForGuests(vmids);
+    if (vmids.length > 0) await part.installForGuests(vmids);
   }
   const members = items.map((item) => (item.kind === 'service' ? serviceXml(item.unit) : guestXml(haGuest(item))));
   const group = items.length > 1 ? `group-${items[0]?.id ?? ''}` : null;

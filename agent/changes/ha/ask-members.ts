@@ -1,6 +1,6 @@
 /**
  * Asks the nodes for what Pacemaker does not know: why it is missing on one, whether a watchdog returns after a reboot, and whether the
- * storages of guests answer. The nodes need only a shell, so older agents answer too.
+ * storages of guests answer. The nodes need only a shell.
  */
 import { readScript } from '../../os/read-script.ts';
 import { withValues } from '../../core/shell-word.ts';

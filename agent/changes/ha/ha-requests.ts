@@ -36,12 +36,12 @@ export interface HaPlan {
   readonly isPossible: boolean;
   /** Empty when there is nothing left to do. */
   readonly steps: readonly PlannedStep[];
-  /** The ways of fencing that all nodes have. An older agent does not say. */
+  /** The ways of fencing that all nodes have. */
   readonly offer?: {
     readonly agents: readonly string[];
     readonly hasWatchdogs: boolean;
-    /** Some nodes have no watchdog, and each of them can load softdog. An older agent does not say. */
-    readonly hasSoftdog?: boolean;
+    /** Some nodes have no watchdog, and each of them can load softdog. */
+    readonly hasSoftdog: boolean;
   };
 }
 
@@ -74,7 +74,7 @@ export interface HaApi {
    * a sentence.
    */
   standbyHa(request: { readonly node: string; readonly isStandby: boolean; readonly author: string }): Promise<string>;
-  /** Has Pacemaker forget the failures of a resource, so that it tries again. Resolves to a sentence. Missing in older agents. */
+  /** Has Pacemaker forget the failures of a resource, so that it tries again. Resolves to a sentence. */
   clearHaError(request: { readonly name: string; readonly author: string }): Promise<string>;
   /** In maintenance mode, Pacemaker starts, stops and fences nothing. */
   pauseHa(request: { readonly isPaused: boolean; readonly author: string }): Promise<void>;

@@ -32,18 +32,17 @@ export interface HaNodeFacts {
   readonly whyByHand: string | null;
   /** The node has /dev/watchdog. This is looked up without opening the device, because opening arms it. */
   readonly hasWatchdog: boolean;
-  /** An older agent does not say. */
-  readonly watchdog?: Watchdog;
+  readonly watchdog: Watchdog;
   readonly supervision: 'systemd' | 'self';
   readonly fenceAgents: readonly string[];
   /** Services that were asked for and that systemd of this node does not have. */
   readonly missingServices: readonly string[];
-  /** Why this node could not start a guest that was asked for, by its number. An older agent does not say. */
-  readonly cannotStart?: Readonly<Record<number, string>>;
-  /** Null without sbd. An older agent does not say. */
-  readonly sbd?: Sbd | null;
-  /** Null without sbd. An older agent does not say. */
-  readonly sbdStart?: SbdStartSettings | null;
+  /** Why this node could not start a guest that was asked for, by its number. */
+  readonly cannotStart: Readonly<Record<number, string>>;
+  /** Null without sbd. */
+  readonly sbd: Sbd | null;
+  /** Null without sbd. */
+  readonly sbdStart: SbdStartSettings | null;
 }
 
 export interface HaNodePart {
@@ -57,9 +56,9 @@ export interface HaNodePart {
   lengthenWait(times: FencingTimes): Promise<boolean>;
   /**
    * Sets up sbd, so that the node resets itself when it loses the others. Takes effect at the next start of Corosync or
-   * Pacemaker. An older agent gives no timeout. `softdog`: a node without a watchdog loads that one.
+   * Pacemaker. `softdog`: a node without a watchdog loads that one.
    */
-  useWatchdog(timeoutS?: number, softdog?: boolean): Promise<void>;
+  useWatchdog(timeoutS: number, softdog?: boolean): Promise<void>;
   restartEngine(author: string): Promise<void>;
   /** Resolves when Pacemaker answers here. */
   startPacemaker(): Promise<void>;
@@ -116,10 +115,6 @@ export function nodePart(node: Node, say: Say): HaNodePart {
     installFenceAgent: (agent) => installFenceAgent(packages, agent, hostname, say),
     lengthenWait,
     useWatchdog: async (timeoutS, softdog = false) => {
-      if (timeoutS === undefined)
-        throw new Error(
-          `this agent is older than the agent on ${hostname} and would choose unsafe timeouts: upgrade this agent first`,
-        );
       // A node of a lab has no systemd of its own, and shares the kernel of its host.
       if (services.supervision !== 'systemd')
         throw new Error(`sbd requires systemd, which is not running on ${hostname}`);

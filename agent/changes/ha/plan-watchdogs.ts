@@ -100,7 +100,6 @@ function whyNoStart({ node, sbdStart }: HaNodeFacts, watchdogS: number): string 
 }
 
 function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts, mayLoad: boolean): string | null {
-  if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
     return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? '"pvecm ha add --fence softdog" loads the softdog kernel module on that node.' : `The node ${why}.`}`;

@@ -183,7 +183,7 @@ const offerOf = (nodes: readonly HaNodeFacts[]): PlannedHa['offer'] => ({
 });
 
 function waysToFence(nodes: readonly HaNodeFacts[]): string {
-  const { agents: common, hasSoftdog = false, hasWatchdogs } = offerOf(nodes);
+  const { agents: common, hasSoftdog, hasWatchdogs } = offerOf(nodes);
   const names = nodes.length === 0 || nodes.length > 4 ? ['NODE'] : nodes.map(({ node }) => node);
   const addresses = names.map((name) => `${name}:ip=ADDRESS`).join(' ');
   const ways = [
@@ -327,10 +327,10 @@ function judgeGuest(
     return { check: fail(id, title, 'It is a template, which cannot be started.'), item: null };
   const all = status.members.flatMap(({ name }) => name ?? []);
   const { nodes, why } = possibleNodes(guest, storages, all);
-  const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart?.[vmid] !== undefined);
+  const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart[vmid] !== undefined);
   if (unable !== undefined)
     return {
-      check: fail(id, title, `${unable.node} would not be able to start the guest: ${unable.cannotStart?.[vmid]}.`),
+      check: fail(id, title, `${unable.node} would not be able to start the guest: ${unable.cannotStart[vmid]}.`),
       item: null,
     };
   if (unproven?.has(vmid) === true)

@@ -76,7 +76,7 @@ export async function addNodeToCluster(
   try {
     const known = await procedure.step('check', async (say) => {
       const { text } = await writableConf(node, watcher.signal, say);
-      await refuseApart(node, text, requests);
+      refuseApart(text, requests);
       const found = await knownNodes(node, text);
       const verdict = withNodes(text, requests, found);
       if (!verdict.ok) throw new Error(verdict.error);
@@ -144,7 +144,7 @@ async function beginJoin(
   const names = listed(requests.map(({ name }) => name));
   for (;;) {
     const { text: before } = await writableConf(node, signal, say);
-    await refuseApart(node, before, requests);
+    refuseApart(before, requests);
     const added = withNodes(before, requests, known);
     if (!added.ok) throw new Error(added.error);
     const { places, text: after, version } = added.value;

@@ -66,7 +66,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS
-        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Members that receive no progress reports (for example, those with older agents) wait only ${seconds(ARRIVAL_MS)}. Try again.`
+        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Members that receive no progress reports wait only ${seconds(ARRIVAL_MS)}. Try again.`
         : ownPause(calls);
     const hadTime = late === null && answeredAt !== null && clock.monotonic() - answeredAt >= RING_MS;
     const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} is open between the nodes, in both directions.`;

@@ -11,14 +11,10 @@ import {
   restingHost,
   withoutDevice,
 } from '../../core/conf/index.ts';
-import { listedNodes } from '../../core/engine/settings.ts';
-import { agentVersion } from '../../os/program.ts';
 import { ok, type Result } from '../../core/result.ts';
-import { listed } from '../../core/conf/named-node.ts';
 import { placeFor, type AddNodeRequest, type KnownNodes, type NewPlace } from '../../core/changes/join/new-node.ts';
 import type { Node } from '../../node/node.ts';
 import { REMOVED } from '../../rollout/news/removed-nodes.ts';
-import { allFacts } from '../../rollout/store.ts';
 import { namesIn } from '../../node/tree/tree-files.ts';
 
 /** Looks up what `placeFor` needs besides the file. */
@@ -62,29 +58,15 @@ export function withNodes(
 }
 
 /** Why nodes cannot join this cluster at the same time, but only one after the other. Null when they can. */
-export async function whyApart(
-  node: Pick<Node, 'tree'>,
-  text: string,
-  requests: readonly AddNodeRequest[],
-): Promise<string | null> {
+export function whyApart(text: string, requests: readonly AddNodeRequest[]): string | null {
   if (deviceOf(text) !== null || restingHost(text) !== null)
     return 'the QDevice configuration depends on the number of nodes';
   const given = requests.find(({ votes }) => votes !== 1);
-  if (given !== undefined) return `${given.name} will have ${counted(given.votes, 'vote')}`;
-  const facts = await allFacts(node.tree);
-  const others = listedNodes(text).nodes.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agentVersion());
-  const names = others.map(({ name, nodeId }) => name ?? `node ${nodeId}`);
-  return names.length === 0
-    ? null
-    : `${listed(names)} ${names.length === 1 ? 'has' : 'have'} a different agent version`;
+  return given === undefined ? null : `${given.name} will have ${counted(given.votes, 'vote')}`;
 }
 
-/** Rejects with a sentence when they have to join one after the other. */
-export async function refuseApart(
-  node: Pick<Node, 'tree'>,
-  text: string,
-  requests: readonly AddNodeRequest[],
-): Promise<void> {
-  const reason = requests.length > 1 ? await whyApart(node, text, requests) : null;
+/** Throws when they have to join one after the other. */
+export function refuseApart(text: string, requests: readonly AddNodeRequest[]): void {
+  const reason = requests.length > 1 ? whyApart(text, requests) : null;
   if (reason !== null) throw new Error(`these nodes can only join one at a time: ${reason}`);
 }

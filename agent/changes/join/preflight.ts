@@ -67,7 +67,7 @@ export interface AddPreflight {
   readonly checks: readonly Check[];
   /** The place that the node would get; null when it cannot be added. */
   readonly place: NewPlace | null;
-  /** The places of all, where several nodes were asked for and can join together. Older agents look at the first one only. */
+  /** The places of all, where several nodes were asked for and can join together. */
   readonly places?: readonly NewPlace[];
   /** Why several nodes can only join one after the other. */
   readonly apart?: string;
@@ -80,7 +80,7 @@ export async function preflightAdd(
   more: readonly AddNodeRequest[] = [],
 ): Promise<AddPreflight> {
   const text = more.length === 0 ? null : await readTreeConf(node);
-  const apart = text === null ? null : await whyApart(node, text, [first, ...more]);
+  const apart = text === null ? null : whyApart(text, [first, ...more]);
   const requests = apart === null ? [first, ...more] : [first];
   let places: readonly NewPlace[] = [];
   let texts = null as { readonly before: string; readonly after: string } | null;

@@ -9,7 +9,6 @@ import { versionOf } from '../../core/conf/read-model.ts';
 import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { quote } from '../../core/shell-word.ts';
-import { agentVersion } from '../../os/program.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -54,13 +53,11 @@ interface Known {
   readonly builds?: Builds;
   /** In base64. */
   readonly key: string | null;
-  /** Version of the agent that asks. */
-  readonly agent: string;
 }
 
 /** Plans a move to the engine `to`, or says why it is impossible. Pure. */
 export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, string> {
-  const { status, present, facts, agent } = known;
+  const { status, present, facts } = known;
   if (status.engine === to) return err(`the cluster already runs on ${ENGINE_NAMES[to]}`);
   const named = (members: EngineStatus['members']): string =>
     members.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
@@ -68,12 +65,6 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
   if (away.length > 0) {
     return err(
       `${named(away)} is offline and would be left behind with the old cluster engine. It must be online or removed first. ${SEE_STATUS}`,
-    );
-  }
-  const strange = status.members.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agent);
-  if (strange.length > 0) {
-    return err(
-      `${named(strange)} runs a different agent version than this node (${agent}), and may not support switching the cluster engine. Install the same version on every node first.`,
     );
   }
   const expressed = expressFor(present, to, known.builds);
@@ -113,7 +104,7 @@ export async function planMove(node: Node, to: EngineKind): Promise<EngineMovePl
   const dependents =
     known.status.engine === to ? [] : await consentOfDependents(node, known.status, [{ kind: 'engine', to }]);
   const { builds } = installedReader(known.status.engine);
-  const plan = planFrom({ ...known, builds, key: node.files.readAuthkey(), agent: agentVersion() }, to);
+  const plan = planFrom({ ...known, builds, key: node.files.readAuthkey() }, to);
   if (!plan.ok) throw new Error(plan.error);
   return { ...plan.value, dependents };
 }

@@ -26,7 +26,7 @@ interface LeavingNode {
 
 /** `nodeId`, `name` and `state` are those of the first node. */
 export interface RemovalPlan extends LeavingNode, WithDependents {
-  /** All nodes that leave together. Older agents remove one at a time and do not send it. */
+  /** All nodes that leave together. */
   readonly nodes?: readonly LeavingNode[];
   /** The node that was asked for the removal leaves itself. */
   readonly isLocal: boolean;
@@ -43,7 +43,7 @@ export interface RemovalPlan extends LeavingNode, WithDependents {
   /** The effects, for a person. */
   readonly sentences: readonly string[];
   readonly warnings: readonly string[];
-  /** Warnings about guests, which `warnings` contains too. Missing from older agents. */
+  /** Warnings about guests, which `warnings` contains too. */
   readonly guestWarnings?: readonly string[];
   /** A sentence on the future of the nodes' firewall, which `warnings` contains too. Missing when they have none. */
   readonly firewallWarnings?: readonly string[];
@@ -112,7 +112,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   });
 }
 
-/** The warnings of the dependents also stand in the fields in which earlier releases had them. */
+/** The warnings of the dependents also stand in the fields that `pvecm delnode --json` promises. */
 export function withAnswers<Plan extends RemovalPlan>(plan: Plan, dependents: readonly DependentAnswer[]): Plan {
   const warned = (wanted?: string): string[] =>
     dependents.flatMap(({ detail, id, verdict }) => (verdict === 'warns' && (wanted ?? id) === id ? detail : []));

@@ -18,7 +18,7 @@ import { openRolloutText, readRecord } from '../../rollout/store.ts';
 import { withClusterLock, type Waiting } from '../../rollout/wait-turn.ts';
 import { ClusterPorts } from './cluster-ports.ts';
 
-/** Missing in older agents. The record is /etc/pve/ringmaster/rolling.json, so `treeChanged` tells of each step. */
+/** The record is /etc/pve/ringmaster/rolling.json, so `treeChanged` tells of each step. */
 export interface RollingApi {
   /** Changes nothing. Rejects while another run is open. */
   planRolling(request: RollingRequest): Promise<RollingPlan>;

@@ -1,5 +1,5 @@
 /**
- * The record of one merge that discarded changes. It lives in /etc/pve, so every node knows it, and older agents replicate it too. It
+ * The record of one merge that discarded changes. It lives in /etc/pve, so every node knows it. It
  * names the files only: their contents stay in the databases of the nodes that lost.
  */
 import * as z from 'zod/mini';

@@ -17,7 +17,7 @@ export interface SetAsideChanges extends Pick<SetAsideRecord, 'id' | 'atMs' | 'i
 }
 
 export interface SetAsideApi {
-  /** The merges that discarded changes, the newest first, also dismissed ones. Missing in older agents, like the next two. */
+  /** The merges that discarded changes, the newest first, also dismissed ones. */
   setAsideChanges(): Promise<SetAsideChanges[]>;
   /** The discarded contents in base64, without a guest's lock. Null when this node does not have them. */
   setAsideFile(id: string, path: string): Promise<string | null>;

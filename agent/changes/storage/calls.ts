@@ -15,7 +15,6 @@ import { USUAL_IMAGES } from './usual-images.ts';
 
 export type StorageRequest = StorageChange | DownloadRequest;
 
-/** Older agents lack these calls. */
 export interface StorageApi {
   /** The storages as this node has them. One that does not answer is inactive after a few seconds. */
   storages(): Promise<NodeStorages>;

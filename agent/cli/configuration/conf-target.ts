@@ -10,7 +10,7 @@ import type { Node } from '../../node/node.ts';
 import { listInstalledBuilds } from '../../node/packages/installed-build.ts';
 
 export interface DialectOption {
-  /** Earlier releases call the bundled engine `ringmaster` here. */
+  /** `ringmaster` is the manual's name for the bundled engine. */
   readonly dialect?: Dialect | 'corosync3.2' | 'proxmox' | 'ringmaster';
   readonly profile?: ProfileId;
 }

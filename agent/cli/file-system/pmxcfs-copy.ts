@@ -72,12 +72,12 @@ async function run(
 }
 
 function formatReport({ provenance, version }: CopyReport): string {
-  const forced = provenance?.forced ?? null;
-  const changes = forced?.digest === provenance?.files.digest ? 'no files changed' : 'files changed';
+  const { forced } = provenance;
+  const changes = forced?.digest === provenance.files.digest ? 'no files changed' : 'files changed';
   return `Version:       ${version.epoch}.${version.index}
-File digest:   ${provenance?.files.digest.toString(16)}
+File digest:   ${provenance.files.digest.toString(16)}
 Forced quorum: ${forced === null ? 'no' : `since version ${forced.version.epoch}.${forced.version.index}, ${changes}`}
-Last choice:   ${provenance?.choice || 'none'}
+Last choice:   ${provenance.choice || 'none'}
 `;
 }
 

@@ -277,14 +277,14 @@ function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallStat
 
 function guestWords({ cards, refusal, state }: GuestFirewall): string {
   if (state === 'unknown')
-    return "unknown: the guest's node is offline, has an older agent, or has not reported the status of these firewall files yet";
+    return "unknown: the guest's node is offline, or has not reported the status of these firewall files yet";
   if (refusal !== null) return `${state}. The firewall files are not applied: ${visibleLine(refusalWords(refusal))}`;
   const open = cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot);
   return open.length === 0 ? state : `${state}. These NICs do not have firewall=1 set: ${open.join(', ')}`;
 }
 
 function wordsOf({ refusal, sinceMs, state }: NodeFirewall): string {
-  if (state === 'unknown') return 'unknown: the node is offline or has an older agent';
+  if (state === 'unknown') return 'unknown: the node is offline or has not reported its status yet';
   const since = sinceMs === null ? '' : ` since ${formatDate(new Date(sinceMs))}`;
   if (refusal === null) return `${state}${since}`;
   const place = refusal.path === null ? '' : `${refusal.path}${refusal.line === null ? '' : ` line ${refusal.line}`}: `;

@@ -188,7 +188,7 @@ async function replace<T>(layout: NodeLayout, restart: () => Promise<T>): Promis
   if (isPackaged() || whyNoMount(layout.root) !== null) return restart();
   // Ignore these signals: if this process ended before the restart, the mount would stay blocked.
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) process.on(signal, () => undefined);
-  const keeper = await MountKeeper.begin(layout).catch((error: unknown) => {
+  const keeper = await Promise.try(() => new MountKeeper(layout)).catch((error: unknown) => {
     process.stderr.write(
       `install: ${layout.mountPoint} is unavailable until pmxcfs has restarted: ${messageOf(error)}\n`,
     );

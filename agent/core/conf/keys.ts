@@ -89,7 +89,7 @@ export const WHOLE_RESTART_KEYS: ReadonlySet<string> = new Set([
  */
 export const BUNDLED_KEYS = {
   'totem.cluster_name': 'whole-restart',
-  // A reload takes udpu for knet and back (compare-settings.ts). An apply restarts all the same, because older agents need that.
+  // A reload takes udpu for knet and back (compare-settings.ts). An apply restarts all the same.
   'totem.transport': 'whole-restart',
   'totem.secauth': 'whole-restart',
   'totem.crypto_cipher': 'whole-restart',

@@ -7,7 +7,7 @@ export interface HaState {
    */
   readonly pacemaker: 'running' | 'stopped' | 'absent';
   readonly reason: string | null;
-  /** False when a stopped Pacemaker has never run on this node. An older agent does not say. */
+  /** False when a stopped Pacemaker has never run on this node. */
   readonly isSetUp?: boolean;
   /** Pacemaker does not run on this node, and was seen to run on another one. */
   readonly runsElsewhere?: boolean;

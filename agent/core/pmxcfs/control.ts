@@ -33,16 +33,16 @@ export interface FileSystemStatus {
     | {
         readonly kind: 'mounted';
         readonly at: string;
-        /** The format in which it leaves its mount to the next pmxcfs (fuse/handover.ts). Missing in reports of older agents. */
+        /** The format in which it leaves its mount to the next pmxcfs (fuse/handover.ts). The installer of 0.5.0 reads it. */
         readonly handover?: number;
       }
     | { readonly kind: 'none'; readonly reason: string };
   readonly writability: Writability;
-  /** Whether /etc/pve takes writes. They may wait while the nodes agree on the latest state. Missing in reports of older agents. */
+  /** Whether /etc/pve takes writes. They may wait while the nodes agree on the latest state. */
   readonly accepting?: boolean;
   /** This replica has the state of the quorate lineage. */
   readonly synced: boolean;
-  /** The members that cannot store writes. Missing in local mode, and in reports of older agents. */
+  /** The members that cannot store writes. Missing in local mode. */
   readonly stores?: StoreHealth;
   /** Set while the tree has lost its files (emptied-watch.ts). Nothing on the node may follow the tree meanwhile. */
   readonly emptied?: EmptiedTree;
@@ -82,7 +82,7 @@ export interface FileSystemControl {
   status(): FileSystemStatus;
   /** The connection cannot carry the answer for more than about 70 000 entries: use `listPart` there. */
   list(path: string): Promise<TreeEntry[]>;
-  /** The first part of a directory, or with `next` a further one, on the same connection. Missing in older versions. */
+  /** The first part of a directory, or with `next` a further one, on the same connection. */
   listPart(path: string, next?: number): ListedPart;
   stat(path: string): TreeEntry;
   /** Returns the contents in base64. */
@@ -109,7 +109,7 @@ export interface FileSystemControl {
   watch(): void;
 }
 
-/** One more call of the socket. Missing in older versions. */
+/** One more call of the socket. */
 export interface MembershipControl {
   /** Members and quorum as pmxcfs knows them, with either engine. Null in local mode. */
   membership(): EngineStatus | null;
@@ -117,14 +117,14 @@ export interface MembershipControl {
   pollStores?(): Promise<void>;
 }
 
-/** The calls that forecast and decide a merge. Missing in older versions. */
+/** The calls that forecast and decide a merge. */
 export interface CopyControl {
   reportCopy(): CopyReport;
   /** Lets this node's copy win against those with a lower choice. Resolves when that is stored. */
   preferCopy(choice: number): Promise<void>;
 }
 
-/** The calls for the history of links and the metrics. Missing in older versions, and in local mode. */
+/** The calls for the history of links and the metrics. Missing in local mode. */
 export interface LinkControl {
   /** The last reading of the links; null while the engine is down. */
   linkReading(): LinkReading | null;

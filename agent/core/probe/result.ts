@@ -44,7 +44,7 @@ export function resultOf(plan: ProbePlan, reports: readonly HostReport[]): Probe
         multicast: known ? multicastOf(there, isOld ? there.expected : counted, lostHere) : null,
         reachesEngine: atPort === null || (atPort === 0 && !hasLooked) ? null : atPort > 0,
         engineHears: there?.engineHears ?? null,
-        // An agent of an older release does not answer on that port, and does not report on it either.
+        // A host that does not report on that port does not answer on it either.
         ...(back?.areAcksBlocked === true && there?.areAcksBlocked !== undefined && { areAcksBlocked: true }),
       };
     }),

@@ -1,10 +1,9 @@
 /** The decisions of a plan that its commands depend on. */
 import type { ClusterEvidence } from './evidence.ts';
-import type { Handover } from './handover.ts';
 
 export interface CommandContext {
   readonly evidence: ClusterEvidence;
   readonly text: string;
   readonly backupDirectory: string;
-  readonly restarts: Handover;
+  readonly restarts: { readonly clusterVersion: number | null };
 }

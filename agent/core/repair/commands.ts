@@ -118,8 +118,6 @@ export function formatCommand(action: RepairAction, node: RepairHost, context: C
   sleep ${1 / pollsPerSecond}
 done
 echo ${quote(failure)}; exit 1`;
-  // handover.ts refuses every plan that an older agent would undo.
-  const handsOver = isAgent && node.agent?.isOlder !== true;
   const install = (source: string, options: string): string =>
     `${agent} pvecm conf install --force${options} ${source}`;
   const under = (version: number | null): string => (version === null ? '' : ` --cluster-version ${version}`);
@@ -153,13 +151,13 @@ chmod 400 ${stagedKey} && sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
       const isUnchanged =
         node.diskDigest === null ? `[ ! -e ${file} ]` : `sha256sum < ${file} | grep -q ^${quote(node.diskDigest)}`;
       const corosyncCheck = evidence.dialect === 'corosync3' ? `\ncorosync -t -c ${staged}` : '';
-      const check = handsOver ? `\n${install(staged, ' --dry-run')}` : corosyncCheck;
+      const check = isAgent ? `\n${install(staged, ' --dry-run')}` : corosyncCheck;
       return `${formatUpload(text, staged, action.digest)}
 ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
   { echo 'corosync.conf has changed since the repair was planned.'; exit 1; }${check}`;
     }
     case 'install-file':
-      if (handsOver)
+      if (isAgent)
         return `${install(staged, under(action.clusterVersion ?? configVersionOf(text)))} && rm -f ${staged}`;
       return withGuard(
         `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}`,
@@ -173,7 +171,7 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
         listNodes(text).filter(({ name }) => action.names.includes(name)),
       );
       const options = ` --temporary${under(context.restarts.clusterVersion ?? configVersionOf(text))}`;
-      const replace = handsOver
+      const replace = isAgent
         ? `${install(temporary, options)} && rm -f ${temporary}`
         : withGuard(`sync ${temporary} && mv -f ${temporary} ${file}`, node, context);
       return `${formatUpload(UNLISTED_NOTE + shorter, temporary, action.digest)}\n${replace}`;
@@ -187,7 +185,7 @@ mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
     case 'reload':
       return isAgent ? `${agent} service reload engine` : 'corosync-cfgtool -R';
     case 'publish-file': {
-      if (handsOver) return `${agent} pvecm conf publish`;
+      if (isAgent) return `${agent} pvecm conf publish`;
       // Only one node writes, under a name of its own: writers that share a temporary file can leave it empty.
       const temporary = quote(`${root}${SHARED_FILE}.repair`);
       return waitUntil(

@@ -49,10 +49,6 @@ interface AgentDetails {
   readonly services: Readonly<Partial<Record<ServiceName, boolean>>>;
   /** It has a repaired file on disk, which is not in /etc/pve yet. */
   readonly hasRepairedConf: boolean;
-  /** It lacks "pvecm conf install". */
-  readonly isOlder: boolean;
-  /** Its engine does not start while the node is held. */
-  readonly honorsHold: boolean;
   /** Its copy of /etc/pve; null if it could not be read. */
   readonly copy: CopyReport | null;
   /** Why the database of its stopped pmxcfs cannot be opened. The agent itself reports that only after a failed start. */

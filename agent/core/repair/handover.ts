@@ -3,26 +3,19 @@
  * the version that the cluster runs, until it is in /etc/pve (changes/edit-conf/install-conf.ts). Other nodes need undo.ts.
  */
 import { configVersionOf } from '../conf/index.ts';
-import { listed } from '../conf/named-node.ts';
 import type { RankedPartition } from '../health/cluster/partitions.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { engineOf, sharedConfOf } from './host.ts';
-import { nodeNames, type Member } from './roster.ts';
-import type { Findings } from './plan-types.ts';
+import type { Member } from './roster.ts';
 
-export interface Handover extends Findings {
-  /** The version that the cluster runs. Null unless the repaired file has a higher one. */
-  readonly clusterVersion: number | null;
-}
-
-/** `original`: the file that the repair starts from. */
-export function planHandover(
+/** The version that the cluster runs; null unless the repaired file has a higher one. `original`: the file that the repair starts from. */
+export function findClusterVersion(
   original: string,
   text: string,
   members: readonly Member[],
-  { anchor, relisted }: { readonly anchor: RankedPartition | null; readonly relisted: readonly Member[] },
+  anchor: RankedPartition | null,
   { kind }: ClusterEvidence,
-): Handover {
+): number | null {
   const isAgent = kind === 'agent';
   const versions =
     anchor?.hasMajority === true
@@ -33,10 +26,5 @@ export function planHandover(
         ]);
   const running = Math.max(0, ...versions) || (isAgent ? (configVersionOf(original) ?? 0) : 0);
   const isNewer = running > 0 && running < (configVersionOf(text) ?? 0);
-  const older = nodeNames(members.filter(({ node }) => node.agent?.isOlder === true));
-  const blocker = `This repair changes corosync.conf, and the older agent on ${listed(older)} would undo that. Under Hosts, click "Reinstall the agent" for ${older.length === 1 ? 'that node' : 'one of these nodes at a time'}, and then read the nodes again.`;
-  return {
-    clusterVersion: isNewer ? running : null,
-    blockers: older.length > 0 && (isNewer || relisted.length > 0) ? [blocker] : [],
-  };
+  return isNewer ? running : null;
 }

@@ -36,7 +36,7 @@ function findSides(copies: readonly NodeCopy[], partitions: readonly RankedParti
   const partitionOf = ({ member: { node } }: NodeCopy): RankedPartition | undefined =>
     partitions.find((partition) => partition.quorate && isIn(partition, node) && isRunning(node, 'pmxcfs'));
   // Without quorum the members of a ring do not synchronize their copies.
-  const groups = Map.groupBy(copies, (copy) => partitionOf(copy) ?? copy.provenance?.files.digest ?? copy);
+  const groups = Map.groupBy(copies, (copy) => partitionOf(copy) ?? copy.provenance.files.digest);
   return [...groups.values()].flatMap((group) => {
     const copy = chooseLeader(group)?.leader;
     const members = group.map(({ member }) => member);
@@ -45,11 +45,9 @@ function findSides(copies: readonly NodeCopy[], partitions: readonly RankedParti
 }
 
 const isForced = ({ copy, partition }: Side): boolean =>
-  partition?.hasMajority === false || (copy.provenance?.forced ?? null) !== null;
+  partition?.hasMajority === false || copy.provenance.forced !== null;
 
-/** An older agent does not tell whether it has changes. A partition with quorum may have some. */
-const mayLoseChanges = (side: Side, kept: Side): boolean =>
-  hasOwnChanges(side.copy, kept.copy) ?? side.partition !== undefined;
+const mayLoseChanges = (side: Side, kept: Side): boolean => hasOwnChanges(side.copy, kept.copy);
 
 function describeDifferences(side: Side, kept: Side): string {
   if (side.copy.files === null || kept.copy.files === null) return 'The files could not be compared.';
@@ -74,9 +72,7 @@ function describeDifferences(side: Side, kept: Side): string {
   ].join(' ');
 }
 
-function explain(reason: LeaderReason, winner: Side, sides: readonly Side[], older: readonly string[]): string {
-  if (reason === 'older-release')
-    return `The agent on ${listed(older)} is an older version, so a forced quorum wins even against a majority, and you cannot choose.`;
+function explain(reason: LeaderReason, winner: Side, sides: readonly Side[]): string {
   if (reason === 'chosen') return `The copy on ${winner.label} was chosen with "pmxcfs prefer".`;
   const rivals = sides.filter((side) => side !== winner);
   if (isForced(winner) && rivals.some((side) => isForced(side) && mayLoseChanges(side, winner)))
@@ -109,7 +105,7 @@ export function planCopyMerge(
   const winner = sides.find((side) => side.members.some((member) => member === forecast?.leader.member));
   if (forecast === undefined || winner === undefined) return NONE;
   const differ = (a: Side, b: Side): boolean =>
-    a !== b && (a.copy.provenance === null || a.copy.provenance.files.digest !== b.copy.provenance?.files.digest);
+    a !== b && a.copy.provenance.files.digest !== b.copy.provenance.files.digest;
   // A node that is only behind is no alternative.
   const rivals = sides.filter(
     (side) => differ(side, winner) && (mayLoseChanges(side, winner) || (isForced(winner) && !isForced(side))),
@@ -117,27 +113,21 @@ export function planCopyMerge(
   if (rivals.length === 0) return NONE;
 
   const options = sides.filter((side) => side === winner || rivals.includes(side));
-  const older = nodeNames(copies.flatMap(({ member, provenance }) => (provenance === null ? member : [])));
   const chosen = options.find((side) => nodeNames(side.members).includes(wanted ?? ''));
   // A partition that has deleted the others from its nodelist is a majority in its own eyes only.
   const majority = rivals.find((side) => side.partition?.hasMajority === true && mayLoseChanges(side, winner));
   const isUsurped = winner.partition?.isFork === true && forecast.reason === 'most-advanced';
-  const kept = older.length > 0 ? winner : (chosen ?? (isUsurped ? majority : undefined) ?? winner);
-  const isPartial = partitions.some(({ nodeIds }) =>
-    nodeIds.some((id) => !copies.some(({ member }) => member.nodeId === id)),
-  );
-  const caveat =
-    ' Not every online node could be read. If one of them runs an older agent, a forced quorum wins in any case.';
-  const reason = explain(forecast.reason, winner, sides, older) + (isPartial && older.length === 0 ? caveat : '');
+  const kept = chosen ?? (isUsurped ? majority : undefined) ?? winner;
+  const reason = explain(forecast.reason, winner, sides);
   const replaced = (side: Side): Side[] => sides.filter((other) => differ(other, side));
   const labels = (some: readonly Side[]): string => listed(some.flatMap((side) => nodeNames(side.members)));
-  const choice = Math.max(...copies.map(({ provenance }) => provenance?.choice ?? 0)) + 1;
+  const choice = Math.max(...copies.map(({ provenance }) => provenance.choice)) + 1;
   const keeper = kept.copy.member;
   const outcome = `/etc/pve of ${kept.label} is kept and replaces the copy on ${labels(replaced(kept))}.`;
   const losers = replaced(kept).filter((side) => mayLoseChanges(side, kept));
   // A recorded choice would also beat what a majority writes during the repair, so the default has none. But the order of two forced
   // sides can change while their nodes restart.
-  const needsChoice = older.length === 0 && (kept !== winner || (isForced(kept) && losers.some(isForced)));
+  const needsChoice = kept !== winner || (isForced(kept) && losers.some(isForced));
   const harmless = replaced(kept).filter((side) => !losers.includes(side) && options.includes(side));
   const pending: RepairCause = {
     kind: 'network',
@@ -149,7 +139,7 @@ export function planCopyMerge(
     advice:
       kept !== winner
         ? `To keep the files of ${kept.label} instead, run this before you fix the network. Replaced changes are set aside, and can be restored under Files.`
-        : `Replaced changes are set aside, and can be restored under Files.${older.length > 0 ? '' : ' To keep the other side instead, choose it under "Data to keep", and run its command before you fix the network.'}`,
+        : 'Replaced changes are set aside, and can be restored under Files. To keep the other side instead, choose it under "Data to keep", and run its command before you fix the network.',
     ...(kept !== winner && {
       commands: [{ where: keeper.name, command: formatPrefer(keeper.node, evidence, choice) }],
     }),
@@ -160,16 +150,13 @@ export function planCopyMerge(
     keeper,
     raiseTo: needsChoice ? choice : null,
     pending,
-    choice:
-      older.length > 0
-        ? null
-        : {
-            selected: kept.members[0]?.name ?? keeper.name,
-            options: options.map((side) => ({
-              node: side.members[0]?.name ?? '',
-              label: side.label + describeSide(side),
-            })),
-          },
+    choice: {
+      selected: kept.members[0]?.name ?? keeper.name,
+      options: options.map((side) => ({
+        node: side.members[0]?.name ?? '',
+        label: side.label + describeSide(side),
+      })),
+    },
     blockers:
       wanted === undefined || chosen === kept
         ? []

@@ -11,11 +11,14 @@ import { isBoundToOldAddress } from './addresses.ts';
 import { hasHiddenKey, isKeyNewerThanProcess, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
-import { planHandover, type Handover } from './handover.ts';
+import { findClusterVersion } from './handover.ts';
 import { isRunning, isIn, engineOf, hasQDeviceVote, resourcesOf, isQuorate } from './host.ts';
+import type { Findings } from './plan-types.ts';
 import { nodeNames, withoutNodes, causeOn, diagnosed, countVotes, type Member, type Roster } from './roster.ts';
 
-export interface Restarts extends Handover {
+export interface Restarts extends Findings {
+  /** The version that the cluster runs. Null unless the repaired file has a higher one. */
+  readonly clusterVersion: number | null;
   /** The one partition that keeps running; null when Corosync starts on every node. */
   readonly anchor: RankedPartition | null;
   readonly staying: readonly Member[];
@@ -100,9 +103,7 @@ export function planRestarts(situation: Situation): Restarts {
     anchor !== null && evidence.kind !== 'agent' && mayHaveOldKey(anchor) && starting.length + key.receivers.length > 0;
   const needsReload = staying.some(isOutdated) || relisted.length > 0 || reloadsKey;
   const changesRemote = roster.remote.filter(({ nodeId }) => needsReload || anchor?.nodeIds.includes(nodeId) !== true);
-  const handover = planHandover(situation.original, text, members, { anchor, relisted }, evidence);
   const blockers = [
-    ...(handover.blockers ?? []),
     ...changesRemote.map(
       ({ name }) =>
         `${name} is online and needs the same change, but the app cannot log in to it. Add it as a host first.`,
@@ -129,7 +130,7 @@ export function planRestarts(situation: Situation): Restarts {
     needsReload,
     relisted,
     isolated,
-    clusterVersion: handover.clusterVersion,
+    clusterVersion: findClusterVersion(situation.original, text, members, anchor, evidence),
     causes: diagnosed(causes, 'Restart Corosync on'),
     blockers,
     confirmations,
@@ -188,7 +189,7 @@ const listResources = (name: string, host: RepairHost): string[] =>
 function confirmResourceStops(
   members: readonly Member[],
   { kind }: ClusterEvidence,
-): Required<Handover>['confirmations'] {
+): Required<Findings>['confirmations'] {
   const affected = members.filter(
     ({ name, node }) => isRunning(node, 'pacemaker') && (kind === 'agent' || listResources(name, node).length > 0),
   );

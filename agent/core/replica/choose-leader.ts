@@ -8,10 +8,11 @@ export interface CopySummary extends Progress {
   readonly provenance: Provenance | null;
 }
 
-type Known = CopySummary & { readonly provenance: Provenance };
+export type KnownCopy = CopySummary & { readonly provenance: Provenance };
 
 /**
- * `older-release`: a member does not report its provenance, so the newest epoch wins, which is that of a forced quorum.
+ * `older-release`: a member does not report its provenance, because it was down during the upgrade from a release before 0.4.0. It
+ * takes the newest epoch, and any other choice here would make the copies diverge.
  * `chosen`: the administrator preferred the copy. `forced-work`: it was changed under a forced quorum, and the majority's was not.
  * `most-advanced`: it has the latest writes of a real majority.
  */
@@ -26,7 +27,7 @@ const compareProgress = (left: Progress, right: Progress): number =>
   left.confirmed - right.confirmed ||
   left.version.index - right.version.index;
 
-const majorityProgress = (copy: Known): Progress => copy.provenance.forced ?? copy;
+const majorityProgress = (copy: KnownCopy): Progress => copy.provenance.forced ?? copy;
 
 /** Of equal ones, the first. */
 const best = <T>(copies: readonly T[], compare: (left: T, right: T) => number): T | undefined =>
@@ -45,7 +46,7 @@ function isAheadOf({ files, forks }: Provenance, { files: theirs }: Provenance):
  * No majority has formed since the epoch that the forced copy comes from, so the other nodes were off. They may have a few last
  * writes of that epoch, which do not outweigh the work done since.
  */
-function hasOutlasted(copy: Known, other: Known): boolean {
+function hasOutlasted(copy: KnownCopy, other: KnownCopy): boolean {
   const { files, forced } = copy.provenance;
   if (forced === null || forced.wasRestored || forced.version.epoch !== majorityProgress(other).version.epoch)
     return false;
@@ -53,9 +54,8 @@ function hasOutlasted(copy: Known, other: Known): boolean {
   return hasWork || containsOperations(files.operations, other.provenance.files.operations);
 }
 
-/** `copy` has changes of files that are lost if `winner` replaces it. Null if an agent is too old to tell. */
-export function hasOwnChanges({ provenance }: CopySummary, winner: CopySummary): boolean | null {
-  if (provenance === null || winner.provenance === null) return null;
+/** `copy` has changes of files that are lost if `winner` replaces it. */
+export function hasOwnChanges({ provenance }: KnownCopy, winner: KnownCopy): boolean {
   const { files } = provenance;
   if (files.digest === winner.provenance.files.digest) return false;
   return (
@@ -69,7 +69,7 @@ export function chooseLeader<Copy extends CopySummary>(
   copies: readonly Copy[],
 ): { readonly leader: Copy; readonly reason: LeaderReason } | undefined {
   const result = (leader: Copy | undefined, reason: LeaderReason) => leader && { leader, reason };
-  const known = copies.filter((copy): copy is Copy & Known => copy.provenance !== null);
+  const known = copies.filter((copy): copy is Copy & KnownCopy => copy.provenance !== null);
   if (known.length < copies.length) return result(best(copies, compareProgress), 'older-release');
 
   const latestChoice = Math.max(...known.map(({ provenance }) => provenance.choice));

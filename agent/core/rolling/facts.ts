@@ -49,7 +49,7 @@ export interface SeenGuest {
   readonly memoryUsed: number | null;
   /** Its node starts it at a boot. */
   readonly onBoot: boolean;
-  /** Its option `startup`; `up` is in seconds. An older agent does not tell. */
+  /** Its option `startup`; `up` is in seconds. */
   readonly startup?: { readonly order: number | null; readonly up: number };
   /** Why its last start has failed, where its node keeps that. */
   readonly failure?: string;

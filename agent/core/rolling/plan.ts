@@ -31,8 +31,7 @@ export interface RollingRequest extends Choices {
 
 export interface PlannedNode extends Pick<NodePlaces, 'guests' | 'services'> {
   readonly name: string;
-  /** The plan of an older agent has only `services`. */
-  readonly haSteps?: NodePlaces['haSteps'];
+  readonly haSteps: NodePlaces['haSteps'];
   readonly notes: readonly string[];
 }
 
@@ -43,8 +42,8 @@ export interface RollingPlan {
   readonly stuck: readonly Stuck[];
   /** Sentences on all else that keeps the run from beginning. */
   readonly obstacles: readonly string[];
-  /** The person may accept these. Each is an obstacle until then. An older agent has none. */
-  readonly objections?: readonly Fault[];
+  /** The person may accept these. Each is an obstacle until then. */
+  readonly objections: readonly Fault[];
   /** In the order of their turns. */
   readonly nodes: readonly PlannedNode[];
   readonly skipped: readonly string[];
@@ -57,7 +56,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   const { seen } = inquiry;
   const { mistakes, order, skipped } = orderOf(seen, request);
   const first = [...mistakes, ...unknownChoices(seen, request), ...clusterObstacles(seen), ...absenceRemedy(seen)];
-  const plan = { kind: request.kind, isPossible: false, stuck: [], nodes: [], skipped, known: [] };
+  const plan = { kind: request.kind, isPossible: false, stuck: [], nodes: [], skipped, known: [], objections: [] };
   const [anyNode] = order;
   if (first.length > 0 || anyNode === undefined)
     return { ...plan, obstacles: first.length > 0 ? first : ['Every node is skipped.'] };

@@ -18,10 +18,9 @@ function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Pl
   return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and back again afterwards.`;
 }
 
-export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
+export const turnWords = ({ guests, haSteps, notes }: PlannedNode): string[] => [
   ...guests.map(placeWords),
-  ...(haSteps ??
-    services.map(({ id, to }) => (to === null ? `${id} will be stopped temporarily.` : `HA moves ${id} to ${to}.`))),
+  ...haSteps,
   ...notes,
 ];
 
@@ -39,7 +38,7 @@ export function planText(plan: RollingPlan): string {
     const decision = chosen === null ? `Choose: ${choices.map(flag).join(', or ')}` : `Chosen: ${flag(chosen)}`;
     return [`  ${name} ${isInterrupted === true ? 'while draining' : 'on'} ${node}: ${reason}`, `    ${decision}`];
   });
-  const { objections = [] } = plan;
+  const { objections } = plan;
   const isObjection = (line: string): boolean => objections.some(({ text }) => text === line);
   const objectionLines = objections.flatMap(({ key, text }) => [
     `  ${text}`,

@@ -163,28 +163,18 @@ const facts = z.object({
   running: z.nullable(z.number()),
   /** Settings that its Corosync keeps until it restarts, whatever corosync.conf says since (engine/startup-settings.ts). */
   kept: z.optional(z.record(z.string(), z.nullable(z.string()))),
-  /** The corosync.conf with this digest is not installed on this node, because of this fault. */
-  verdict: z.optional(
-    z.object({
-      digest: z.string(),
-      fault: z.nullable(z.object({ reason: z.string(), line: z.nullable(z.number()) })),
-    }),
-  ),
   /** Version of its agent. */
   agent: z.optional(z.string()),
   /** The addresses of its interfaces with their prefixes: 10.0.0.1/24. */
   interfaces: z.optional(z.array(z.string())),
   /** SHA-256 of the keys it has: the one it encrypts with first, then those that it only opens packets with. */
   keys: z.optional(z.array(z.string())),
-  /** Missing from agents that install a corosync.conf of the tree without a rollout. */
-  rollsOutEdits: z.optional(z.literal(true)),
-  /** Missing from agents that do not answer the question of a plan (changes/edit-conf/ask-nodes.ts). */
+  /** It answers the question of a plan (changes/edit-conf/ask-nodes.ts). A simulated node does not. */
   answersPlans: z.optional(z.literal(true)),
-  /** Missing from agents that do not answer the question for their health (changes/edit-conf/health/). */
+  /** The same for the question for its health (changes/edit-conf/health/). */
   answersHealth: z.optional(z.literal(true)),
   /** The address at which it serves metrics. */
   metrics: z.optional(z.string()),
-  /** Missing from agents that know no firewall. */
   firewall: z.optional(firewallFacts),
   answer: z.optional(answer),
 });

@@ -1,6 +1,6 @@
 /**
  * The machine types, processors and firmware that a node offers to virtual machines, and why it cannot run one. A shell script asks for
- * them, so a node with an older agent answers too. Pure.
+ * them. Pure.
  */
 import { readScript } from '../../os/read-script.ts';
 import { withValues } from '../shell-word.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the numbers that a new guest should not get: each one that has a file in the tree, or a volume or a backup on any node. The
- * other nodes need only a shell, so older agents take part too.
+ * other nodes need only a shell.
  */
 import { DATACENTER_FILE, datacenterValue } from '../../core/conf/datacenter.ts';
 import type { GuestNumbers } from '../../core/conf/guest-numbers.ts';

@@ -88,7 +88,7 @@ const abandoning =
   };
 
 /**
- * Does the work while the file has `lock:`, which other nodes and older agents see. guests/gate/interrupted.ts repairs and unlocks the guest
+ * Does the work while the file has `lock:`, which other nodes see. guests/gate/interrupted.ts repairs and unlocks the guest
  * after a failure or a kill. Resolves to the unlocked guest.
  */
 export const whileLocked = (ports: GuestPorts, guest: HeldGuest, work: LockedWork): Promise<HeldGuest> =>

@@ -21,7 +21,6 @@ import {
 import { placesAfter, presentCib, type Imagined, type Places } from '../../pacemaker/simulate.ts';
 import type { Say } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
-import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { beginHold, endHold } from './leave-alone.ts';
 

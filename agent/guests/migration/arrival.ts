@@ -20,14 +20,14 @@ const arrival = z.object({
   runs: z.boolean(),
   /** The guest uses hardware virtualisation (KVM). */
   hasKvm: z.boolean(),
-  /** A running machine's needs, and the id of the source's libvirt. An older agent sends neither. */
+  /** A running machine's needs, and the id of the source's libvirt. */
   running: z.optional(
     z.object({ machine: z.string(), model: z.nullable(z.string()), hasSmallFirmware: z.boolean(), hostId: z.string() }),
   ),
   disks: z.array(disk),
   needed: z.array(z.object({ slot: z.string(), path: z.string() })),
   renamed: z.record(z.string(), z.string()),
-  /** The check is for a plan, so it installs and changes nothing. An older agent ignores this. */
+  /** The check is for a plan, so it installs and changes nothing. */
   onlyLooks: z.optional(z.boolean()),
 });
 
@@ -41,7 +41,7 @@ export interface Receiver {
   check(arrival: Arrival): Promise<string | null>;
   /** Notes the migration, and makes room for the disks. */
   prepare(arrival: Arrival): Promise<void>;
-  /** Loads the guest's firewall. `started`: the text of the file with which it runs, for a live migration. Older agents lack this call. */
+  /** Loads the guest's firewall. `started`: the text of the file with which it runs, for a live migration. */
   protect(vmid: number, started: string | null): Promise<void>;
   /** Puts a copied file or folder into its place, if it is what the source has (`measured`, copied-files.ts). */
   place(vmid: number, id: string, path: string, measure: string): Promise<void>;

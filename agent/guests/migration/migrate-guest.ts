@@ -14,7 +14,6 @@ import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
 import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { flattenImage, imageInfo } from '../disks/make-disk.ts';
-import { wantsFirewall } from '../firewall/guest-firewalls.ts';
 import type { GuestTask } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { findGuest, storagesOf, nameOf, type NamedGuest } from '../guest-files.ts';

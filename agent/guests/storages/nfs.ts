@@ -1,6 +1,6 @@
 /**
  * Finds out whether a mount of NFS can hold disks, and whether another node can take them over. It asks the kernel of each node, because
- * the server decides the version and the rights for each client. The nodes need only a shell, so older agents take part too.
+ * the server decides the version and the rights for each client. The nodes need only a shell.
  */
 import { randomUUID } from 'node:crypto';
 import { readScript } from '../../os/read-script.ts';

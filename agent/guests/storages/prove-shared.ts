@@ -1,6 +1,6 @@
 /**
  * Proves that a storage is shared: one node writes a file, and the others look for it. Without the proof a node could start a guest
- * from an old copy of its disk. The nodes need only a shell, so older agents take part too.
+ * from an old copy of its disk. The nodes need only a shell.
  */
 import { randomUUID } from 'node:crypto';
 import { basename, dirname } from 'node:path';

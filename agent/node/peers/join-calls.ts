@@ -1,6 +1,6 @@
 /**
  * A joining node calls the members every second, beside the ring. The members wait for it while it says that it is starting, and their answers
- * tell it when they have rolled the join back. Older agents ignore the calls. Each packet is authenticated with the cluster's key.
+ * tell it when they have rolled the join back. Each packet is authenticated with the cluster's key.
  */
 import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';

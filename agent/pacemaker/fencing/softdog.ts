@@ -58,9 +58,8 @@ export const ownMachine: WatchdogMachine = {
   },
 };
 
-/** A clause that follows the name of a node without /dev/watchdog; null when it can load softdog. Undefined: an older agent. */
-export function whyNoSoftdog(watchdog: Watchdog | undefined): string | null {
-  if (watchdog === undefined) return 'has an older agent, which cannot load softdog';
+/** A clause that follows the name of a node without /dev/watchdog; null when it can load softdog. */
+export function whyNoSoftdog(watchdog: Watchdog): string | null {
   if (watchdog === 'container') return 'is a container, in which softdog would reset the host';
   return watchdog === 'none' ? 'has no softdog module' : null;
 }

@@ -93,28 +93,6 @@ export function hasOpenInode(pid: number, inode: number): boolean {
   }
 }
 
-/** Has any process a file open below this directory? */
-export const hasOpenFiles = (directory: string): boolean =>
-  readdirSync('/proc').some((name) => openPaths(name).some((path) => path.startsWith(`${directory}/`)));
-
-/**
- * Does any thread wait for the answer of a FUSE server (request_wait_answer in fs/fuse/dev.c of Linux)? In open(2) it has no descriptor
- * yet, and in close(2) none any more. On a mount that no process has served yet, threads wait in another function.
- */
-export const awaitsAnswer = (): boolean =>
-  readdirSync('/proc').some((pid) =>
-    threadsOf(pid).some((thread) => read(`/proc/${pid}/task/${thread}/wchan`).startsWith('request_wait_answer')),
-  );
-
-function threadsOf(pid: string): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`);
-  } catch {
-    return [];
-  }
-}
-
-/** The paths of the files that a process has open; none when it has ended. */
 function openPaths(pid: number | string): string[] {
   const folder = `/proc/${pid}/fd`;
   try {

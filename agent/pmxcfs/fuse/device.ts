@@ -6,7 +6,6 @@
  */
 import { loadKoffi, loadLibc, type Koffi } from '../../os/native-calls.ts';
 import { watchDescriptor, type DescriptorWatch } from '../../os/poll-loop.ts';
-import { READ_BUFFER } from './init.ts';
 import { ERRNO } from './protocol.ts';
 
 /** `read` and `write` return what the system call returns, or the negative error number. */
@@ -69,10 +68,6 @@ const EAGAIN = 11;
 const ENOENT = 2;
 const ENODEV = 19;
 const ECONNABORTED = 103;
-
-/** `fd`: of /dev/fuse, non-blocking. Reads a request if there is one, so that nobody can serve the mount afterwards. */
-export const wasUnmounted = (fd: number): boolean =>
-  [-ENODEV, -ECONNABORTED].includes(systemCalls().read(fd, Buffer.alloc(READ_BUFFER)));
 
 export type NextRequest =
   | { readonly kind: 'request'; readonly length: number }

@@ -37,8 +37,7 @@ export interface MountState {
 
 export interface HandedOver {
   readonly device: DeviceNumber;
-  /** Null when no process has served this mount yet. */
-  readonly state: MountState | null;
+  readonly state: MountState;
 }
 
 /** The file has contents of files that only root may read. It is in /run, in memory. */

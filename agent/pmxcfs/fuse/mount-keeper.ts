@@ -2,8 +2,7 @@
  * Keeps /etc/pve while the services of this node are replaced: /dev/fuse stays open in a third process, so that programs wait for the next
  * pmxcfs. Should that process end too early, they get an error.
  *
- * It is the mount of the former pmxcfs, which leaves it with all that the next one must know (handover.ts). Where the former one is too old
- * for that, it is a new mount above the old one. Then only programs that have files open for longer get an error.
+ * It is the mount of the former pmxcfs, which leaves it with all that the next one must know (handover.ts).
  */
 import { closeSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,13 +10,8 @@ import { readFileOrNull } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { DescriptorInbox, passDescriptor } from '../../os/passed-descriptor.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
-import { connectSocket } from '../../os/socket-client.ts';
 import { until } from '../../os/wait.ts';
-import type { FileSystemControl } from '../../core/pmxcfs/control.ts';
-import { awaitsAnswer, hasOpenFiles } from './callers.ts';
-import { wasUnmounted } from './device.ts';
-import { FORMAT, removeHandedOver, writeHandedOver } from './handover.ts';
-import { mountAbove, type MountedDevice } from './mountpoint.ts';
+import { removeHandedOver } from './handover.ts';
 
 type Run = Pick<NodeLayout, 'run'>;
 
@@ -27,13 +21,8 @@ const POLL_MS = 10;
  * the mount: the programs that wait for it get ECONNABORTED.
  */
 const PATIENCE_MS = 60_000;
-/** Programs wait this long for a pmxcfs that does not start, and the keeper for the answer of one that hangs. */
+/** Programs wait this long for a pmxcfs that does not start. */
 const BROKEN_MS = 15_000;
-const SLOW_POLL_MS = 100;
-/** Programs that use the old mount below a new one get this time at most to write and close their files. */
-const FINISH_MS = 10_000;
-/** A program between two requests of one system call shows in no look, so several in a row must find nobody. */
-const EMPTY_LOOKS = 3;
 
 const keeperOf = ({ run }: Run): string => join(run, 'mount-keeper.sock');
 const nextOf = ({ run }: Run): string => join(run, 'mount-next.sock');
@@ -49,22 +38,13 @@ const lives = (layout: Run, side: Side): boolean => isLiving(readFileOrNull(mark
 export class MountKeeper {
   readonly #layout: NodeLayout;
   readonly #timer: NodeJS.Timeout;
-  /** Null where the former pmxcfs leaves nothing. */
-  #inbox: DescriptorInbox | null = null;
-  #above: MountedDevice | null = null;
+  readonly #inbox: DescriptorInbox;
   #fd: number | null = null;
 
   /** To be called right before the services are stopped. */
-  static async begin(layout: NodeLayout): Promise<MountKeeper> {
-    const isOld = await isTooOld(layout);
-    const keeper = new MountKeeper(layout);
-    if (isOld) await keeper.#cover();
-    else keeper.#inbox = new DescriptorInbox(keeperOf(layout));
-    return keeper;
-  }
-
-  private constructor(layout: NodeLayout) {
+  constructor(layout: NodeLayout) {
     this.#layout = layout;
+    this.#inbox = new DescriptorInbox(keeperOf(layout));
     leaveMark(layout, 'keeper');
     this.#timer = setInterval(() => this.#passOn(), POLL_MS);
   }
@@ -77,51 +57,20 @@ export class MountKeeper {
 
   close(): void {
     clearInterval(this.#timer);
-    this.#inbox?.close();
+    this.#inbox.close();
     removeHandedOver(this.#layout);
     for (const side of ['keeper', 'next'] as const) rmSync(markOf(this.#layout, side), { force: true });
-    if (this.#fd === null) return;
-    // The former pmxcfs may still run below it.
-    if (this.#above !== null && !wasUnmounted(this.#fd)) this.#above.unmount();
-    closeSync(this.#fd);
-  }
-
-  async #cover(): Promise<void> {
-    const above = mountAbove(this.#layout.mountPoint);
-    if (above.device === null) {
-      above.unmount();
-      return closeSync(above.fd);
-    }
-    writeHandedOver(this.#layout, { device: above.device, state: null });
-    this.#above = above;
-    this.#fd = above.fd;
-    let empty = 0;
-    const isUnused = (): boolean => {
-      empty = awaitsAnswer() || hasOpenFiles(this.#layout.mountPoint) ? 0 : empty + 1;
-      return empty >= EMPTY_LOOKS;
-    };
-    await until(isUnused, FINISH_MS, SLOW_POLL_MS);
+    if (this.#fd !== null) closeSync(this.#fd);
   }
 
   /** Returns false while this process has the mount. */
   #passOn(): boolean {
-    this.#fd ??= this.#inbox?.take() ?? null;
+    this.#fd ??= this.#inbox.take();
     if (this.#fd === null) return true;
     if (!passDescriptor(this.#fd, nextOf(this.#layout))) return false;
     closeSync(this.#fd);
     this.#fd = null;
     return true;
-  }
-}
-
-/** True when a pmxcfs serves the mount that cannot leave it to this version. */
-async function isTooOld({ fileSystemSocket }: NodeLayout): Promise<boolean> {
-  try {
-    const client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, BROKEN_MS);
-    const { mount } = await client.remote.status().finally(() => client.close());
-    return mount.kind === 'mounted' && mount.handover !== FORMAT;
-  } catch {
-    return false;
   }
 }
 

@@ -59,14 +59,6 @@ export function mountFuse(at: string, warn: (text: string) => void): MountedDevi
   const foreign = foreignMount(mountsAt(at));
   if (foreign !== null) throw new Error(`${foreign} is mounted at ${at}: unmount it first`);
   leavePlaceholder(at, warn);
-  return mountAbove(at);
-}
-
-/**
- * Mounts above whatever is there. Above a mount that a process serves, programs wait for whoever reads from the new device; those that
- * have files open below go on with them.
- */
-export function mountAbove(at: string): MountedDevice {
   const fd = openSync('/dev/fuse', constants.O_RDWR | constants.O_NONBLOCK);
   try {
     mount(at, fd);

@@ -139,30 +139,36 @@ const engine = z.looseObject({
 
 const nodePart = z.enum(['engine', 'ring', 'files', 'machine']);
 
-const nodeFinding = z.object({
-  id: name,
-  severity: z.enum(SEVERITIES),
-  message: sentence,
-  // Agents up to 0.4.0 send neither these nor `silentProgram`.
-  lead: sentence.exactOptional(),
-  detail: sentence.exactOptional(),
-  clauses: z.object({ cause: sentence, step: sentence }).exactOptional(),
-  silentProgram: z.enum(['pmxcfs', 'Corosync']).exactOptional(),
-  summary: sentence,
-  nodes: z.array(name).max(MAX_NODES),
-  evidence: z.array(z.object({ node: name, text: sentence })).max(100),
-  remedy: z.object({ text: sentence }).nullable(),
-  localFix: z
-    .object({
-      text: sentence,
-      steps: z.array(z.object({ title: sentence, command: sentence })).max(10),
-      confirmation: sentence.exactOptional(),
-      isManual: z.literal(true).exactOptional(),
-    })
-    .exactOptional(),
-  part: nodePart,
-  sinceMs: time.nullable(),
-});
+const nodeFinding = z
+  .object({
+    id: name,
+    severity: z.enum(SEVERITIES),
+    message: sentence,
+    lead: sentence.exactOptional(),
+    detail: sentence.exactOptional(),
+    clauses: z.object({ cause: sentence, step: sentence }).exactOptional(),
+    silentProgram: z.enum(['pmxcfs', 'Corosync']).exactOptional(),
+    summary: sentence,
+    nodes: z.array(name).max(MAX_NODES),
+    evidence: z.array(z.object({ node: name, text: sentence })).max(100),
+    remedy: z.object({ text: sentence }).nullable(),
+    localFix: z
+      .object({
+        text: sentence,
+        steps: z.array(z.object({ title: sentence, command: sentence })).max(10),
+        confirmation: sentence.exactOptional(),
+        isManual: z.literal(true).exactOptional(),
+      })
+      .exactOptional(),
+    part: nodePart,
+    sinceMs: time.nullable(),
+  })
+  // The captures of releases up to 0.4.0 have only the whole sentences.
+  .transform(({ clauses, lead, ...found }) => ({
+    ...found,
+    lead: lead ?? found.message,
+    clauses: clauses ?? { cause: found.summary, step: '' },
+  }));
 
 const watchdog = z
   .object({ by: z.enum(['sbd', 'Proxmox VE']), timeoutS: count })
@@ -232,9 +238,7 @@ const report = z
       .object({ part: nodePart, reason: sentence, sinceMs: time.nullable() })
       .nullable()
       .optional()
-      // A newer agent may know more parts than this app.
       .catch(undefined),
-    // Without them the app shows `trouble`.
     findings: findings.optional().catch(undefined),
     underWay: sentence.nullable().optional(),
     isChanging: z.boolean().optional(),
@@ -278,7 +282,7 @@ const report = z
       .optional()
       .catch(undefined),
   })
-  // Some earlier agents add an observation. The app makes its own.
+  // Some captures have an observation here. The app makes its own.
   .transform(({ observation: _, ...fields }) => fields);
 
 const event = z.object({
@@ -288,15 +292,13 @@ const event = z.object({
   message: z.string().max(20_000),
 });
 
-/** A newer agent may know more causes than this app. */
 const cause = z
   .discriminatedUnion('code', [
     z.object({ code: z.literal('conf'), line: z.number().int().min(1) }),
     z.object({ code: z.literal('no-quorum') }),
     z.object({ code: z.literal('network') }),
   ])
-  .optional()
-  .catch(undefined);
+  .optional();
 
 const step = z.object({
   id: z.string().max(200),
@@ -309,7 +311,7 @@ const step = z.object({
 
 const material = guestMaterial.loose().extend({
   storages: z.array(foundStorage.loose()),
-  volumes: z.array(foundVolume.loose().extend({ kind: z.string() })),
+  volumes: z.array(foundVolume.loose()),
 });
 
 const points = z.array(z.number().min(0).nullable()).max(MAX_POINTS);
@@ -326,29 +328,19 @@ export const parseGuests = (given: unknown): GuestReport[] => z.array(guestRepor
 const guestNumbers = z.object({ taken: z.array(z.number()), range: z.string(), unseen: z.array(z.string()) });
 export const parseNumbers = (given: unknown): GuestNumbers => guestNumbers.parse(sanitized(given));
 export const parseDetails = (given: unknown): GuestDetails => guestDetails.parse(sanitized(given));
-export function parseMaterial(given: unknown): GuestMaterial {
-  const { volumes, ...rest } = material.parse(sanitized(given));
-  // A newer agent may know more kinds than this app.
-  const known = volumes.flatMap((volume) => {
-    const kind = foundVolume.shape.kind.safeParse(volume.kind);
-    return kind.success ? [{ ...volume, kind: kind.data }] : [];
-  });
-  return { ...rest, volumes: known };
-}
+export const parseMaterial = (given: unknown): GuestMaterial => material.parse(sanitized(given));
 
 /** Unknown fields are kept. Throws an Error with a message for the user when it is not a report, and LimitExceeded. */
 export function parseReport(given: unknown): NodeReport {
   const parsed = report.safeParse(within(given));
-  // The schema names only the fields that the app relies on, because agents of other versions may lack some.
+  // The schema names only the fields that the app relies on, because captures and agents of other releases may lack some.
   if (parsed.success) return parsed.data as unknown as NodeReport;
   const issue = parsed.error.issues[0];
   const at = issue?.path.join('.') ?? '';
   if (issue?.code === 'too_big') throw refusal(`"${at}" exceeds ${issue.maximum}`);
-  throw new Error(
-    `The agent's report cannot be read (${at}): it may come from a different agent version. Reinstall the agent.`,
-  );
+  throw new Error(`The agent's report cannot be read (${at}). Reinstall the agent.`);
 }
-/** Leaves out what is no report of a network test, for instance one of another version. */
+/** Leaves out what is no report of a network test. */
 export const parseProbeReports = (given: unknown): HostReport[] =>
   Array.isArray(given) ? sanitized(given).flatMap((one) => readReport(one) ?? []) : [];
 /** Leaves out tasks of a newer format. */

@@ -62,8 +62,6 @@ export interface DriverTraits {
   readonly renewsQDevice: boolean;
   /** Hosts of Proxmox VE, which never get our agent, can join. */
   readonly joinProxmoxHosts: boolean;
-  /** Dead nodes can be removed while the rest has no quorum. */
-  readonly removeWithoutQuorum: boolean;
   /** When a running node is removed, it leaves in order, the app stops its Corosync, or the user switches it off first. */
   readonly removal: 'leaves' | 'stops-corosync' | 'must-be-off';
   /** The nodes keep a log of tasks. Otherwise the app records what it does with them. */

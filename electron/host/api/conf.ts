@@ -92,8 +92,6 @@ export interface ConfCalls {
   confirmConf(clusterId: string, acceptedLosses?: readonly string[]): Promise<string>;
   /** Rolls back the unconfirmed change. Resolves to a message for the user once all nodes have restored their files. */
   revertConf(clusterId: string): Promise<string>;
-  /** Runs a repair with this text, unless its plan needs a confirmation. */
-  emergencyConf(clusterId: string, text: string): Promise<{ operation: string }>;
   /** Ended applies, newest first. */
   confHistory(clusterId: string): Promise<EndedApply[]>;
   /**
@@ -109,8 +107,6 @@ export interface ConfCalls {
   moveEngine(clusterId: string, to: EngineKind): Promise<{ operation: string }>;
   /** Restarts the engine of one node, which leaves the ring for some seconds. */
   restartEngine(clusterId: string, nodeId: number): Promise<{ operation: string }>;
-  /** Copies the current corosync.conf to a Proxmox VE node that missed a change, and restarts Corosync there. */
-  bringBack(clusterId: string, nodeId: number): Promise<{ operation: string }>;
   /** Plans another address, link or name without changing anything. Rejects with the reason when it is impossible. */
   planLiveChange(clusterId: string, request: LiveRequest): Promise<LivePlan>;
   /** Changes an address, link or name while the cluster is running. */

@@ -4,7 +4,6 @@ import { compareChecks } from '../../../agent/core/health/baseline/new-failures.
 import { whyNotKept } from '../../../agent/core/health/baseline/compare.ts';
 import { isPartialCapture, openCapturedConf } from '../captures/captured-conf.ts';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
-import type { DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';
 import { byDriver, byFeature, gated, starts, type Calls } from './call.ts';
@@ -24,12 +23,6 @@ import {
   TOO_MANY_NODES,
   TOO_SHORT,
 } from './schemas.ts';
-
-const adviseRepair =
-  (action: string) =>
-  ({ fleet }: DriverContext, clusterId: string): never => {
-    throw new Error(`Cannot ${action} on ${fleet.cluster(clusterId).name}. Use Repair instead.`);
-  };
 
 const nodeAddresses = z
   .record(presentName, address)
@@ -113,11 +106,6 @@ export const confCalls = {
     permission: 'always',
     run: byDriver((driver) => driver.confHistory),
   },
-  emergencyConf: {
-    input: z.tuple([id, confText]),
-    permission: 'repair',
-    run: starts(byDriver((driver) => driver.emergencyConf ?? adviseRepair('force a corosync.conf'))),
-  },
   planLiveChange: {
     input: z.tuple([id, liveRequest]),
     permission: 'always',
@@ -142,11 +130,6 @@ export const confCalls = {
     input: z.tuple([id, nodeId]),
     permission: (_clusterId, restarted) => ({ action: 'restart-engine', nodeId: restarted }),
     run: starts(byFeature('engine', (feature) => feature.restartEngine)),
-  },
-  bringBack: {
-    input: z.tuple([id, nodeId]),
-    permission: 'repair',
-    run: starts(byDriver((driver) => driver.bringBack ?? adviseRepair('bring back a node'))),
   },
   expectVotes: {
     input: z.tuple([id, z.number().int().min(1, 'Expected votes must be at least 1.').max(1_000_000)]),

@@ -197,15 +197,12 @@ export interface Features {
   };
 }
 
-/** The page uses the repair instead. These calls stay for the drivers that had them. */
-interface FormerRepairs {
-  readonly emergencyConf?: Starts<'emergencyConf'>;
-  readonly bringBack?: Starts<'bringBack'>;
+interface GuestRecovery {
   /** Missing where HA does not freeze guests. */
   readonly recoverGuests?: Starts<'recoverGuests'>;
 }
 
-export type ClusterDriver = DriverCore & Partial<Features> & FormerRepairs;
+export type ClusterDriver = DriverCore & Partial<Features> & GuestRecovery;
 
 /** The files of /etc/pve on one host, which need not be in a cluster. */
 export type HostFiles = Pick<

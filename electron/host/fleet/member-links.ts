@@ -59,7 +59,6 @@ function summed(link: number, all: readonly (PeerLink & { readonly link: number 
   if (peers.length <= MAX_PEERS) return { link, peers, sum: null };
   const up = peers.filter(({ state }) => state === 'up');
   const times = up.flatMap(({ latencyUs }) => latencyUs ?? []);
-  // Older agents do not report it.
   const sizes = up.flatMap(({ mtu }) => mtu ?? []);
   return {
     link,

@@ -9,7 +9,6 @@ import { readStoredRun } from '../../../agent/core/rolling/stored.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, RollingView } from '../api.ts';
 import { author } from '../author.ts';
-import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 
 interface Entry {

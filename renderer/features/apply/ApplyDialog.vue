@@ -7,7 +7,6 @@ import type { ProfileId } from '../../../agent/core/conf/profiles.ts';
 import { isAboutReload } from '../../../agent/core/conf/review.ts';
 import { buildTimeline } from '../../../agent/core/conf/watchdogs/failure-timeline.ts';
 import { nameVersion } from '../../../agent/core/conf/version-words.ts';
-import { repeatsIn } from '../../../agent/core/health/older-findings.ts';
 import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../../electron/host/api.ts';
 import { useCall } from '../../shared/connection/call.ts';
 import { backend } from '../../shared/connection/backend.ts';
@@ -74,7 +73,7 @@ watch([() => text, () => digest, addsVersion], () => starting.busy.value || look
 /** The plan lacks the warnings that only this window has, such as those for the platform that the user has selected. */
 const shownPlan = computed((): ConfPlan | null => {
   if (plan.value === null) return null;
-  const repeats = repeatsIn(plan.value);
+  const { repeats } = plan.value;
   const known = new Set(repeats.flatMap(({ rules }) => rules));
   const added = groupProblems(
     problems.filter((found) => found.severity === 'warning' && !isAboutReload(found) && !known.has(found.rule)),

@@ -7,7 +7,7 @@ import Banner from '../../shared/ui/Banner.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import DependentAnswers from './DependentAnswers.vue';
 
-/** Shows what an upgrade or a dissolve would do to guests, HA and the rest. Without answers, as from older agents, it shows the slot. */
+/** Shows what a change would do to guests, HA and the rest. Without answers, it shows the slot. */
 const { change, clusterId } = defineProps<{ clusterId: string; change: PlainChange }>();
 const emit = defineEmits<{ consent: [] }>();
 const answers = shallowRef<readonly DependentAnswer[] | null>(null);

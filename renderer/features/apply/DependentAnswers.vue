@@ -3,7 +3,7 @@ import { computed } from 'vue';
 import type { DependentAnswer } from '../../../electron/host/api.ts';
 import Banner from '../../shared/ui/Banner.vue';
 
-/** What a change means to guests, HA and all else that depends on the cluster. Older agents and adopted clusters give no answers. */
+/** What a change means to guests, HA and all else that depends on the cluster. Adopted clusters give no answers. */
 const { answers = [] } = defineProps<{ answers?: readonly DependentAnswer[] | undefined }>();
 const those = (wanted: DependentAnswer['verdict']) =>
   computed(() => answers.filter(({ verdict }) => verdict === wanted));

@@ -11,7 +11,7 @@ const rows = computed(() =>
   timeline.steps.map((step) => {
     const words = formatStep(step, timeline);
     // A watchdog limits one step. The later steps may take longer without harm.
-    const limit = step.id === (timeline.watchdog?.step ?? 'fencing') ? timeline.watchdog : null;
+    const limit = step.id === timeline.watchdog?.step ? timeline.watchdog : null;
     const bars = { span: step.after, old: words.before === null ? null : step.before, limitS: limit?.atS ?? null };
     return { id: step.id, title: step.title, ...words, ...bars, isLate: limit?.isAtRisk === true };
   }),

@@ -2,7 +2,6 @@
 import { Server } from '@lucide/vue';
 import { computed } from 'vue';
 import { formatStep } from '../../../agent/core/conf/watchdogs/failure-timeline.ts';
-import { repeatsIn } from '../../../agent/core/health/older-findings.ts';
 import type { ConfPlan } from '../../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';
@@ -24,7 +23,7 @@ const isHaAsAdvised = computed(() => plan.ha?.canDisarm === true && disarmHa.val
 const warnings = computed(() => {
   const shown = plan.timers ? ['dependent-timers'] : [];
   const known = [
-    ...repeatsIn(plan).flatMap(({ rules, warning }) => (rules.every((rule) => shown.includes(rule)) ? warning : [])),
+    ...plan.repeats.flatMap(({ rules, warning }) => (rules.every((rule) => shown.includes(rule)) ? warning : [])),
     ...(plan.dependents ?? []).map(({ detail }) => detail),
   ];
   return plan.warnings.filter((warning) => !known.includes(warning));

@@ -15,10 +15,9 @@ import { powerOf } from './guest-obstacles.ts';
 import { whyNot } from './why-not.ts';
 
 /** One guest. `guest` stays the same object while nothing changes, so that the row is left alone. */
-const { canEdit, guest, isOnHost, placeId } = defineProps<{
+const { guest, isOnHost, placeId } = defineProps<{
   placeId: string;
   isOnHost: boolean;
-  canEdit: boolean;
   guest: GuestView;
   label: string;
   words: string;
@@ -39,10 +38,7 @@ const memory = computed(() => {
 });
 
 const ha = computed(() => {
-  if (!isInHa(guest))
-    return canEdit && guest.isInHa === undefined
-      ? { text: '?', title: `The agent on ${guest.node} is too old to report the HA state. Upgrade it.` }
-      : { text: '–', title: 'Not managed by HA.' };
+  if (!isInHa(guest)) return { text: '–', title: 'Not managed by HA.' };
   if (guest.haState === 'error') return { text: 'Error', title: guest.haNote, icon: HeartCrack, isBad: true };
   if (guest.haState === 'unknown')
     return { text: '?', title: 'The guest is managed by HA, but HA is not responding.', icon: HeartPulse };
@@ -55,7 +51,7 @@ const buttons = computed(() =>
     .map((power) => ({
       power,
       ...POWER[power],
-      why: whyNot({ id: placeId, capabilities: { editGuests: canEdit } }, guest, power),
+      why: whyNot({ id: placeId }, guest, power),
     })),
 );
 

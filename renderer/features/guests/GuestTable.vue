@@ -114,7 +114,6 @@ function openMenu({ currentTarget, target }: MouseEvent): void {
             :key="guest.vmid"
             :place-id="cluster.id"
             :is-on-host="cluster.isHost === true"
-            :can-edit="cluster.capabilities.editGuests"
             :guest="guest"
             :label="state.label"
             :words="state.words"

@@ -66,9 +66,8 @@ const hosts = computed(() =>
   ofHosts.places.filter(({ id }) => cluster.value === null || (ofHosts.on(id)?.length ?? 0) > 0),
 );
 
-/** `#/guests/ha` shows high availability. Earlier releases called it `#/guests/kept`, which still leads there. */
+/** `#/guests/ha` shows high availability. */
 const HA = 'ha';
-const HA_ADDRESSES = [HA, 'kept'];
 const JOBS = 'backups';
 type View = 'all' | typeof HA | typeof JOBS;
 const views = computed(() => [
@@ -80,7 +79,7 @@ const views = computed(() => [
 const hasGuests = computed(() => (cluster.value?.capabilities.listGuests ?? true) || hosts.value.length > 0);
 const view = computed<View>({
   get: () => {
-    if ((HA_ADDRESSES.includes(route.value.rest) && showsHa.value) || !hasGuests.value) return HA;
+    if ((route.value.rest === HA && showsHa.value) || !hasGuests.value) return HA;
     return route.value.rest === JOBS && canCreate.value ? JOBS : 'all';
   },
   set: (chosenView) =>

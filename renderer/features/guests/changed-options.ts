@@ -32,7 +32,7 @@ export function changedOptions(
   const before = formOf(guest);
   const others = (guest.startup ?? '').split(',').filter((part) => part !== '' && !/^(?:order=)?[0-9]+$/.test(part));
   const startup = [...(form.order === '' ? [] : [`order=${Number(form.order)}`]), ...others].join(',');
-  // The form counts the cores of all sockets. An older agent does not say how many sockets there are.
+  // The form counts the cores of all sockets.
   const sockets = Number(form.cores) % (guest.sockets ?? 1) === 0 ? (guest.sockets ?? 1) : 1;
   const flag = (isOn: boolean): string => (isOn ? '1' : '0');
   const all: readonly (readonly [keyof OptionForm, string, string])[] = [

@@ -1,6 +1,6 @@
 /** Says what speaks against an action in the guest itself, and names the remedy. The guest's node reports what it would refuse. Pure. */
 import { withoutFullStop } from '../../../agent/core/typography.ts';
-import type { Capabilities, GuestView } from '../../../electron/host/api.ts';
+import type { GuestView } from '../../../electron/host/api.ts';
 import { runs } from '../../shared/words/guest-facts.ts';
 
 /** The operations of agent/guests/gate/rules.ts, and `hardware` for a change of a disk or a card. */
@@ -8,27 +8,19 @@ export type Action =
   | ('start' | 'shutdown' | 'stop' | 'reboot' | 'resume' | 'migrate' | 'backup' | 'clone' | 'template' | 'destroy')
   | ('set' | 'hardware' | 'resize' | 'remove' | 'convert' | 'snapshot' | 'rollback' | 'delsnapshot');
 
-interface Limits {
-  readonly capabilities: Pick<Capabilities, 'editGuests'>;
-}
-
 const HARDWARE: readonly Action[] = ['hardware', 'remove', 'convert'];
 const THROUGH_HA: readonly Action[] = ['start', 'shutdown', 'stop', 'reboot', 'resume', 'migrate'];
 
 /** Null when nothing is known to speak against it. `subject`: a disk, or the target of a migration. */
-export function findObstacle(place: Limits, guest: GuestView, action: Action, subject = ''): string | null {
+export function findObstacle(guest: GuestView, action: Action, subject = ''): string | null {
   const { detail, haState, lock, node, obstacles, state } = guest;
   if (state === 'unknown')
     return `The state of this guest is unknown${detail === null ? '' : `: ${withoutFullStop(detail)}`}. Wait until ${node} reports it.`;
-  const isHardware = HARDWARE.includes(action);
   if (obstacles !== undefined)
-    return obstacles[isHardware ? 'set' : action] ?? obstacles[`${action} ${subject}`] ?? null;
-  // Proxmox VE and older agents report no rules, so only the plainest ones are known.
-  if (!place.capabilities.editGuests) {
-    if (haState === 'error' && THROUGH_HA.includes(action))
-      return 'The guest is in the HA error state. Clear the error first.';
-  } else if (isHardware || action === 'reboot' || action === 'resume')
-    return `The agent on ${node} is too old for this action. Upgrade it.`;
+    return obstacles[HARDWARE.includes(action) ? 'set' : action] ?? obstacles[`${action} ${subject}`] ?? null;
+  // Proxmox VE reports no rules, so only the plainest ones are known.
+  if (haState === 'error' && THROUGH_HA.includes(action))
+    return 'The guest is in the HA error state. Clear the error first.';
   if (lock !== null && action !== 'start' && action !== 'resume' && action !== 'stop')
     return `The guest is locked (${lock}). Wait until the lock is released.`;
   const needsOff = guest.kind === 'vm' ? ['template', 'destroy'] : ['template', 'destroy', 'clone', 'resize'];

@@ -104,7 +104,7 @@ const rows = computed(() => {
 /** Several nodes may have the same objection, and one answer serves them all. */
 const objections = computed(() => [...Map.groupBy(planned.plan?.objections ?? [], ({ key }) => key)]);
 const obstacles = computed(
-  () => planned.plan?.obstacles.filter((one) => !planned.plan?.objections?.some(({ text }) => text === one)) ?? [],
+  () => planned.plan?.obstacles.filter((one) => !planned.plan?.objections.some(({ text }) => text === one)) ?? [],
 );
 const faults = computed(() => [...new Set(planned.plan?.known.map(({ text }) => text))]);
 const isPossible = computed(() => planned.plan?.isPossible === true && asking.error.value === null);

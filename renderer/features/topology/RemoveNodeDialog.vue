@@ -29,7 +29,7 @@ const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
 const name = ref(member.value?.name ?? `node ${nodeId}`);
-const { removal = 'leaves', removeWithoutQuorum = true } = cluster.value?.capabilities ?? {};
+const { removal = 'leaves' } = cluster.value?.capabilities ?? {};
 const plan = shallowRef<RemovalPlan | null>(null);
 const planning = useCall();
 const { answers: planAnswers, form, isComplete } = usePlanAnswers(() => plan.value?.procedure);
@@ -58,27 +58,11 @@ const answers = computed(() =>
 );
 /** The user says that the node is switched off. */
 const isOff = ref(false);
-/** An older agent has no plan without quorum, and removes the node when only its vote is missing. */
-const isUnplanned = computed(() => {
-  const absent = cluster.value?.members.filter(({ state }) => state === 'absent') ?? [];
-  const isLacking = removeWithoutQuorum && cluster.value?.quorum.quorate === false;
-  return (
-    removal === 'leaves' &&
-    planning.error.value !== null &&
-    isLacking &&
-    absent.length === 1 &&
-    absent[0] === member.value
-  );
-});
 /** A cluster that goes on with too few votes is safe only when the node does not run. */
-const mustBeOff = computed(
-  () => isUnplanned.value || plan.value?.regainsQuorum === true || plan.value?.mayGoOnElsewhere === true,
-);
+const mustBeOff = computed(() => plan.value?.regainsQuorum === true || plan.value?.mayGoOnElsewhere === true);
 /** Guests that have not arrived yet would leave with the node. */
 const isMigrating = computed(() => lastSpread(fleet.operations, clusterId, Infinity) !== null);
-const ready = computed(
-  () => (plan.value !== null || isUnplanned.value) && isComplete.value && (!mustBeOff.value || isOff.value),
-);
+const ready = computed(() => plan.value !== null && isComplete.value && (!mustBeOff.value || isOff.value));
 
 const loadPlan = (): void =>
   void planning.runLatest(async () => {
@@ -149,12 +133,7 @@ const remove = async (): Promise<void> =>
         <li v-for="sentence in plan.sentences.slice(1)" :key="sentence">{{ sentence }}</li>
       </ul>
     </template>
-    <template v-else-if="planning.error.value !== null">
-      <Banner v-if="isUnplanned" tone="warn">
-        Without the vote of {{ name }}, the cluster has no quorum and is read-only. Removing {{ name }} restores quorum.
-      </Banner>
-      <Banner v-else tone="bad">{{ planning.error.value }}</Banner>
-    </template>
+    <Banner v-else-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
     <label v-if="mustBeOff" class="word">
       <input v-model="isOff" type="checkbox" data-testid="is-off" />
       <span

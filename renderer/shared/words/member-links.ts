@@ -77,7 +77,6 @@ function statusWords({ state, since, latencyUs, mtu, failures }: PeerLink): stri
   if (state === 'untested') return 'no response yet';
   if (state === 'down') return since ? `down since ${clockTime(since)}` : 'no response';
   const parts = [latencyUs === null ? 'up' : latency(latencyUs)];
-  // Older agents do not report it.
   if (mtu) parts.push(`MTU ${mtu}`);
   if (failures > 0) parts.push(failures === 1 ? 'failed once' : `failed ${failures} times`);
   return parts.join(' · ');

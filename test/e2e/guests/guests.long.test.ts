@@ -306,7 +306,7 @@ test('the dialog that adds a guest to HA may open before the guests are known', 
     return invented.shown;
   };
   ha.shown = NO_HA;
-  await page.evaluate("location.hash = '#/guests/kept'");
+  await page.evaluate("location.hash = '#/guests/ha'");
   await page.reload();
   await page.getByTestId('ha-keep').click();
   await page.getByRole('heading', { name: 'Add a guest to HA' }).waitFor();

@@ -1,4 +1,4 @@
-/** Whose /etc/pve is kept after a forced quorum: on both engines, with the administrator's choice, and with the last release in the ring. */
+/** Whose /etc/pve is kept after a forced quorum: on both engines, with the administrator's choice, and with a node that has missed an upgrade. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -194,12 +194,9 @@ describe('a merge with an older release in the ring', { skip: whyNoLab || whyNoR
   });
   after(() => splits.close());
 
-  test('all nodes follow the older rule, and the repair says so', async () => {
+  test('all nodes follow the older rule', async () => {
     lab.good('cut', 'pve1');
     await splits.diverge('mixed');
-    const { protection, warnings } = await splits.forecast({ keepDataOf: 'pve2' });
-    assert.deepEqual(protection?.kept, ['pve1']);
-    assert.match(warnings.join(), /older than 0\.4\.0, so a forced quorum wins/);
     await splits.expectMerge('mixed-alone', ['pve2', 'pve3']);
   });
 

@@ -83,10 +83,6 @@ export class RepairThroughApp {
     return this.#follow(operation, onProgress);
   }
 
-  async bringBack(nodeId: number): Promise<OperationView> {
-    return this.#follow((await this.#app.api.bringBack(this.#clusterId, nodeId)).operation, () => undefined);
-  }
-
   async #follow(operation: string, onProgress: (view: OperationView) => unknown): Promise<OperationView> {
     const view = (): OperationView =>
       this.#app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail();

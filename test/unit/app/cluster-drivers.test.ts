@@ -84,16 +84,6 @@ test('an error names the procedure that was asked for, and the tool of that clus
   await assert.rejects(apiOf(KINDS.pcs).dissolve('prod'), /dissolve the cluster .*“pcs cluster destroy --all”/);
 });
 
-test('the calls that the repair has replaced reach the drivers that had them, and name the repair elsewhere', async () => {
-  for (const [type, kind] of Object.entries(KINDS)) {
-    const api = apiOf(kind);
-    const isRefused = async (call: Promise<unknown>): Promise<boolean> =>
-      /^Error: Cannot .* on prod\. Use Repair instead\.$/.test(await call.then(() => '', String));
-    assert.equal(await isRefused(api.emergencyConf('prod', '')), type !== 'agent' && type !== 'demo', type);
-    assert.equal(await isRefused(api.bringBack('prod', 3)), type !== 'proxmox', type);
-  }
-});
-
 test('a cluster without leftovers or guests answers with empty lists', async () => {
   const api = apiOf(KINDS.pcs);
   assert.deepEqual(await api.leftovers('prod'), []);

@@ -26,7 +26,7 @@ test("knet's heartbeats and the ring's retransmits are read", () => {
   assert.equal(reading.retransmits, 0);
 });
 
-test('an older agent tells only round trips, and a stopped Corosync nothing', () => {
+test('a report tells only round trips, and a stopped Corosync nothing', () => {
   const reading = readingOf({ ...hostWith(RUNNING), adopted: null });
   assert.deepEqual([reading?.paths[0], reading?.retransmits], [{ peer: 2, link: 0, latencyUs: 438 }, null]);
   assert.equal(readingOf(hostWith({ conf: 'nodelist {\n node {\n nodeid: 1\n ring0_addr: 192.0.2.1\n }\n}\n' })), null);

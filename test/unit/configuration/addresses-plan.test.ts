@@ -31,11 +31,9 @@ interface Shape {
   readonly transport?: string;
   readonly links?: number;
   readonly away?: readonly number[];
-  /** Version of the agent on node 3. */
-  readonly third?: string;
 }
 
-function known({ engine = 'totem', transport, links = 1, away = [], third = '1' }: Shape = {}): Known {
+function known({ engine = 'totem', transport, links = 1, away = [] }: Shape = {}): Known {
   const used = transport ?? (engine === 'totem' ? 'udpu' : 'knet');
   const addresses = (id: number) =>
     Array.from({ length: links }, (_, link) => ({ link, address: `10.0.${link}.${id}` }));
@@ -84,12 +82,11 @@ function known({ engine = 'totem', transport, links = 1, away = [], third = '1' 
         name: `n${id}`,
         disk: null,
         running: 1,
-        agent: id === 3 ? third : '1',
         interfaces: [`10.0.0.${id}/24`, `10.0.1.${id}/24`, `10.9.0.${id}/24`],
       },
     ]),
   );
-  return { status, present, facts, history: [], agent: '1' };
+  return { status, present, facts, history: [] };
 }
 
 const MOVED = { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' };
@@ -219,10 +216,6 @@ describe('new addresses for a running ring', () => {
     );
     assert.match(refusal({}, move({ n1: '10.9.0' })), /neither an IP address nor a host name/);
     assert.match(refusal({}, move({ n1: '10.0.0.1' })), /nothing to apply/);
-  });
-
-  test('are refused while a node has a different agent version, which does not know the way', () => {
-    assert.match(refusal({ third: '0' }, move()), /n3 runs a different agent version/);
   });
 
   test('are refused where Corosync has one link only, with the other way', () => {

@@ -96,10 +96,8 @@ describe('the plan of a move', () => {
     links: [],
     quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
   };
-  const facts = new Map(
-    [1, 2, 3].map((id) => [id, { nodeId: id, name: `pve${id}`, disk: null, running: 4, agent: '0.1.0-a' }]),
-  );
-  const known = { status, present: CREATED, facts, history: [], key: KEY as string | null, agent: '0.1.0-a' };
+  const facts = new Map([1, 2, 3].map((id) => [id, { nodeId: id, name: `pve${id}`, disk: null, running: 4 }]));
+  const known = { status, present: CREATED, facts, history: [], key: KEY as string | null };
   const refusal = (change: Partial<typeof known>, to: EngineKind = 'corosync'): string => {
     const plan = planFrom({ ...known, ...change }, to);
     return plan.ok ? 'no refusal' : plan.error;
@@ -114,15 +112,12 @@ describe('the plan of a move', () => {
     assert.ok(pauseMs('corosync', 9) > pauseMs('corosync', 3));
   });
 
-  test('is refused with a node away, with agents of several versions, and where the engine runs already', () => {
+  test('is refused with a node away, and where the engine runs already', () => {
     const members = status.members.map((one) => (one.nodeId === 3 ? { ...one, state: 'absent' as const } : one));
     assert.match(
       refusal({ status: { ...status, members } }),
       /pve3 is offline and would be left behind.*run "pvecm status"/,
     );
-    const older = new Map(facts).set(2, { nodeId: 2, name: 'pve2', disk: null, running: 4, agent: '0.0.9' });
-    assert.match(refusal({ facts: older }), /pve2 runs a different agent version/);
-    assert.match(refusal({ facts: new Map() }), /pve1, pve2, pve3 runs a different agent version/);
     assert.match(refusal({}, 'totem'), /already runs on the bundled engine/);
     assert.match(refusal({ key: null }), /this node has no key/);
   });

@@ -12,13 +12,11 @@ import { typedOptions } from '../../../agent/core/guests/conf/typed-options.ts';
 import { readArpTable, readDomifaddr } from '../../../agent/core/guests/details/addresses.ts';
 import { describeGuest, type GuestFacts } from '../../../agent/core/guests/details/describe-guest.ts';
 import { readBackups, readDetails } from '../../../electron/host/drivers/proxmox/guest-details.ts';
-import { changeGuests } from '../../../electron/host/drivers/agent/change-guests.ts';
 import { publicKeys } from '../../../electron/host/guests/public-keys.ts';
 import { loginProblems } from '../../../renderer/features/guests/create/login.ts';
 import { creation, SIZES } from '../../../renderer/features/guests/create/new-guest.ts';
 import { memoryProblem } from '../../../renderer/features/guests/typed.ts';
 import { firewallWords, sshLine } from '../../../renderer/features/guests/page/detail-words.ts';
-import { inventedGuest } from '../../e2e/invented-guests.ts';
 
 const MAC = 'BC:24:11:00:00:01';
 const KEY = `ssh-ed25519 AAAA${'C'.repeat(64)} me@laptop`;

@@ -63,14 +63,12 @@ test('a node reports what it would refuse, each with a remedy, and nothing else'
   assert.equal(container['remove mp0'], undefined);
 });
 
-test('the page adds linked clones, HA and the age of the agent', () => {
-  const place = { capabilities: { editGuests: true } } as const;
+test('the page adds linked clones and HA', () => {
   const guest = inventedGuest(100, { obstacles: obstacles(RAW) });
   assert.deepEqual(
-    [findObstacle(place, guest, 'reboot'), findObstacle(place, guest, 'convert', 'scsi0')],
+    [findObstacle(guest, 'reboot'), findObstacle(guest, 'convert', 'scsi0')],
     [null, 'The guest is running. Shut it down first.'],
   );
-  assert.match(findObstacle(place, { ...guest, obstacles: undefined }, 'hardware') ?? '', /agent on pve1 is too old/);
   const guests = [inventedGuest(900, { isTemplate: true }), inventedGuest(101, { node: 'pve2', linkedTo: [900] })];
   assert.match(
     mergeGuests([{ ok: true, guests }]).guests[1]?.obstacles?.['destroy'] ?? '',

@@ -60,7 +60,10 @@ const facts = (node: string, more: Partial<HaNodeFacts> = {}): HaNodeFacts => ({
   supervision: 'systemd',
   fenceAgents: [],
   missingServices: [],
+  watchdog: 'none',
+  cannotStart: {},
   sbd: null,
+  sbdStart: null,
   ...more,
 });
 
@@ -346,7 +349,6 @@ void test('the timeouts of the watchdogs follow from the QDevice, and from what 
   assert.equal(times({ nodes: delayed(108) }, { ...WATCHDOG, timeoutS: 45 }), '45 90');
   assert.match(times({ nodes: withSbd(sbd({ hasDisk: true })) }), /uses a disk/);
   assert.match(times({ nodes: withSbd(sbd({ hasTimeoutOption: true })) }), /SBD_OPTS/);
-  assert.match(times({ nodes: withSbd().map(({ sbd: _, ...older }) => older) }), /older.*upgrade it/);
 });
 
 void test('a node that joined later gets sbd before Pacemaker, also when nobody asks for it', () => {
@@ -386,12 +388,11 @@ void test('softdog is offered with its limit, and is loaded only on request', ()
   assert.equal(plan({ nodes: withWatchdogs('card', 'card', 'card') }, ['100'], SOFTDOG).watchdogs?.softdog, false);
 });
 
-void test('softdog is refused in a container, without the module, and beside an older agent', () => {
+void test('softdog is refused in a container, and without the module', () => {
   const able = withWatchdogs('loadable', 'loadable');
   for (const [more, why] of [
     [{ watchdog: 'container' }, /pve3 is a container/],
     [{ watchdog: 'none' }, /pve3 has no softdog module/],
-    [{}, /pve3 has an older agent/],
   ] as const) {
     const { checks, isPossible, offer } = plan({ nodes: [...able, facts('pve3', more)] }, ['100'], SOFTDOG);
     assert.deepEqual([isPossible, offer.hasSoftdog], [false, false]);

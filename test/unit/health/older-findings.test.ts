@@ -1,16 +1,9 @@
-/** The sentences of the releases become typed findings. older-findings.long.test.ts runs the code of those releases. */
+/** The health checks that earlier releases have stored become typed findings. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { storeFixOf } from '../../../agent/core/health/node/store-fault.ts';
-import {
-  fileSystemIn,
-  findingsIn,
-  readStoredFinding,
-  toStoredFinding,
-  type StoredFinding,
-} from '../../../agent/core/health/older-findings.ts';
+import { readStoredFinding, toStoredFinding, type StoredFinding } from '../../../agent/core/health/older-findings.ts';
 
 test('a stored health check of a release gets its lead', () => {
   for (const path of ['checkup-1/checkup.json', 'ca6ff8d6/tree/ringmaster/checkup.json']) {
@@ -21,7 +14,7 @@ test('a stored health check of a release gets its lead', () => {
   }
 });
 
-test('the advice of 0.4.0 is taken apart, and is stored again as it was', () => {
+test('the advice of 0.4.0 is taken apart, and is read the same after it was stored again', () => {
   // From faults/keys.ts of that release.
   const stored = {
     id: 'key-invalid',
@@ -38,22 +31,5 @@ test('the advice of 0.4.0 is taken apart, and is stored again as it was', () => 
     text: 'Do not restart Corosync or reboot yet.',
     byHand: 'Restore the authkey from a backup, or from a node that still has it.',
   });
-  assert.deepEqual(toStoredFinding(found).remedy, stored.remedy);
   assert.deepEqual(readStoredFinding(toStoredFinding(found)), found);
-});
-
-test('a node of release 4ab355c8 that hears nobody gets the id of that fault', () => {
-  // From agent/trouble/alone.ts of that release.
-  const reason = 'no answer comes from pve2, pve3: they are off, or the network between is down';
-  const state = { engine: { state: { kind: 'operational' } }, fileSystem: {}, services: [] } as const;
-  const [found] = findingsIn({ ...state, trouble: { part: 'ring', reason, sinceMs: 5 } });
-  assert.deepEqual([found?.id, found?.summary, found?.sinceMs], ['no-answer', reason, 5]);
-});
-
-test('the restart in the advice of an older node becomes a step', () => {
-  // From agent/pmxcfs/store-problems.ts of 0.4.0.
-  const step = 'check "dmesg", fix the disk, and run "systemctl restart ringmaster-pmxcfs"';
-  const stores = { hasQuorum: true, faults: [{ nodeId: 2, name: 'pve2', cause: 'the disk is read-only', step }] };
-  const [fault] = fileSystemIn({ synced: true, writability: { kind: 'writable' }, stores })?.stores?.faults ?? [];
-  assert.equal(storeFixOf(fault ?? assert.fail())?.steps[0]?.command, 'systemctl restart ringmaster-pmxcfs');
 });

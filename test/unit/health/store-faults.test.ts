@@ -107,17 +107,6 @@ test('when writes fail because of it, nothing blames the quorum', () => {
   assert.equal(quorumWords(cluster), 'Cannot store writes');
 });
 
-test('an older agent that has stopped writing does not count either', () => {
-  const [first, second, third] = [1, 2, 3].map((id) => inventedReport({ name: 'prod', nodes: 3 }, id));
-  assert.ok(first && second && third?.fileSystem);
-  const reason =
-    'This node has stopped writing: the disk that holds config.db is full. Writing resumes automatically when space is available.';
-  const fileSystem = { ...third.fileSystem, synced: false, writability: { kind: 'read-only', reason } } as const;
-  const { health } = viewOf([first, second, { ...third, fileSystem }]);
-  assert.equal(health.survives, 0);
-  assert.match(health.headline, /pve3 cannot store changes to \/etc\/pve: the disk that holds config\.db is full\./);
-});
-
 test('the vote of a QDevice does not stand in for a node that is online and stores nothing', () => {
   const ring = [1, 2, 3, 4].map((id) => ({ nodeId: id, votes: 1 }));
   const qdevice = { votes: 1, members: ring.map((node) => ({ ...node, votes: true })) };

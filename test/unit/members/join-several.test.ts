@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { modelOf } from '../../../agent/core/conf/read-model.ts';
-import { agentVersion } from '../../../agent/os/program.ts';
 import { addNodeToCluster } from '../../../agent/changes/join/add-node.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import type { AddNodeRequest } from '../../../agent/core/changes/join/new-node.ts';
@@ -25,11 +24,11 @@ const pve2 = request(2);
 const pve3 = request(3);
 const pve4 = request(4);
 
-async function member(agent = agentVersion()): Promise<MemoryNode> {
+async function member(): Promise<MemoryNode> {
   const node = memoryNode('pve1');
   const links = { links: [], linkMode: null, nodeId: null, votes: 1 };
   await createCluster(node.ports, { clusterName: 'lab', engine: 'totem', ...links }, stepWatcher());
-  const facts = { nodeId: 1, name: 'pve1', disk: null, running: 1, agent };
+  const facts = { nodeId: 1, name: 'pve1', disk: null, running: 1 };
   node.tree?.set(`${FACTS}/1.json`, JSON.stringify(facts));
   return node;
 }
@@ -68,14 +67,14 @@ describe('adding several nodes, on a member', () => {
     assert.equal(node.tree?.get('corosync.conf'), before);
   });
 
-  test('beside an older agent is refused, and the checks say so before', async () => {
-    const node = await member('0.0.1');
-    const { apart, place, places } = await preflightAdd(node.ports, pve2, [pve3]);
-    assert.equal(apart, 'pve1 has a different agent version');
+  test('with several votes is refused, and the checks say so before', async () => {
+    const node = await member();
+    const { apart, place, places } = await preflightAdd(node.ports, pve2, [{ ...pve3, votes: 2 }]);
+    assert.equal(apart, 'pve3 will have 2 votes');
     assert.deepEqual([place?.nodeId, places], [2, undefined]);
     await assert.rejects(
-      addNodeToCluster(node.ports, pve2, stepWatcher(), [pve3]),
-      /can only join one at a time: pve1 has a different agent version/,
+      addNodeToCluster(node.ports, pve2, stepWatcher(), [{ ...pve3, votes: 2 }]),
+      /can only join one at a time: pve3 will have 2 votes/,
     );
   });
 

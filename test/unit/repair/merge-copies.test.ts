@@ -24,7 +24,7 @@ function split(majority: readonly string[], alone: readonly string[]): Group {
 }
 
 /** `fault` is what keeps n3 apart: the repair can replace a key, and cannot fix the network. */
-function plan(group: Group, fault: 'key' | 'network', request: RepairRequest = {}, older = ''): RepairPlan {
+function plan(group: Group, fault: 'key' | 'network', request: RepairRequest = {}): RepairPlan {
   const cluster = new SimulatedCluster('agent', 3);
   const node = cluster.node(2);
   const key = fault === 'key' ? 'another key' : 'first key';
@@ -32,7 +32,7 @@ function plan(group: Group, fault: 'key' | 'network', request: RepairRequest = {
   const evidence = cluster.evidence(({ hostname }) => {
     const { replica } = group.node(Number(hostname.slice(1)));
     const text = JSON.stringify(replica?.report());
-    const copy = readCopy({ kind: 'said', code: hostname === older ? 2 : 0, text }, replica?.version);
+    const copy = readCopy({ kind: 'said', code: 0, text });
     return { copy: copy ?? assert.fail() };
   });
   return cluster.plan(request, evidence);
@@ -90,21 +90,11 @@ test('while the network is down, the cards name the files, and the first step re
       ['n3', ['b', 'its version of same name']],
     ],
   );
-  const preferOn = (request: RepairRequest, older?: string): string[] =>
-    plan(group, 'network', request, older).steps.flatMap(({ command, where }) =>
+  const preferOn = (request: RepairRequest): string[] =>
+    plan(group, 'network', request).steps.flatMap(({ command, where }) =>
       command.includes('pmxcfs prefer --choice 1') ? where : [],
     );
-  assert.deepEqual([preferOn({}), preferOn({ keepDataOf: 'n3' }), preferOn({}, 'n2')], [['n1'], ['n3'], []]);
-  assert.deepEqual(plan(group, 'network', { keepDataOf: 'n1' }, 'n2').protection?.kept, ['n3']);
-});
-
-test('with an older agent the forced side wins, and another choice is refused', () => {
-  const group = split(['a'], ['b']);
-  const { confirmations, keepData, steps, warnings } = plan(group, 'key', {}, 'n2');
-  assert.match(warnings.join(), /\/etc\/pve of n3 is kept .* The agent on n2 is an older version/);
-  assert.deepEqual([keepData, confirmations.map(({ id }) => id)], [null, ['discard:n1']]);
-  assert.ok(steps.every(({ action }) => action.kind !== 'prefer-data'));
-  assert.match(plan(group, 'key', { keepDataOf: 'n1' }, 'n2').blockers.join(), /you cannot choose/);
+  assert.deepEqual([preferOn({}), preferOn({ keepDataOf: 'n3' })], [['n1'], ['n3']]);
 });
 
 test('lowering the votes says who wins later', () => {

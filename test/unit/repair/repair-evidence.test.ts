@@ -119,7 +119,7 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
   Object.assign(cluster.node(1), { key: null, disk: 'broken' });
   await run('mkdir -p /etc/corosync && printf broken > /etc/corosync/corosync.conf');
   // This machine has no agent to hand the file to. e2e/demo/demo-repair runs that command.
-  const { steps } = cluster.plan({}, { ...cluster.evidence(() => ({ hasOlderAgent: true })), dialect: 'bundled' });
+  const { steps } = cluster.plan({}, { ...cluster.evidence(), kind: 'plain', dialect: 'bundled' });
   for (const { action, command, where } of steps)
     if (where === 'n2' && /^(back-up|copy-key|check-file|install-file)$/.test(action.kind))
       await run(command, Buffer.from(key).toString('base64'));

@@ -104,23 +104,6 @@ test('a repair that ends after any step leaves no file with a higher version tha
       }
 });
 
-test('an older agent gets the file of its cluster back, but no changed one', () => {
-  const planFor = (fault: keyof typeof FAULTS): RepairPlan => {
-    const cluster = new SimulatedCluster('agent', 3);
-    FAULTS[fault](cluster, cluster.node(2));
-    return cluster.plan(
-      {},
-      cluster.evidence(({ hostname }) => ({ hasOlderAgent: hostname !== 'n1' })),
-    );
-  };
-  const restored = planFor('missing file');
-  assert.ok(restored.steps.some(({ action }) => action.kind === 'install-file'));
-  assert.doesNotMatch(restored.script, /pvecm conf/);
-  const changed = planFor('one address');
-  assert.deepEqual(changed.steps, []);
-  assert.match(changed.blockers.join(), /the older agent on n2 and n3 would undo that.*"Reinstall the agent"/);
-});
-
 test('a repair that removes the lost nodes survives a reboot of all others', async () => {
   await fc.assert(
     fc.property(broken, (faults) => {

@@ -57,7 +57,6 @@ export interface HostState extends Partial<Omit<RepairFacts, 'agent'>> {
   readonly pacemaker?: PacemakerStatus;
   readonly guests?: readonly string[];
   readonly hasRepairedConf?: boolean;
-  readonly hasOlderAgent?: boolean;
   readonly copy?: CopyReport;
   readonly databaseDamage?: string;
   readonly emptied?: EmptiedTree;
@@ -180,7 +179,7 @@ function observe(host: HostState, kind: ClusterKind): Observation {
 }
 
 export function toRepairHost(host: HostState, kind: ClusterKind): RepairHost {
-  const { copy = null, hasOlderAgent: isOlder = false, hasRepairedConf = false } = host;
+  const { copy = null, hasRepairedConf = false } = host;
   const services = Object.fromEntries(Object.entries(host.services).map(([name, { isRunning }]) => [name, isRunning]));
   return {
     root: '',
@@ -208,7 +207,7 @@ export function toRepairHost(host: HostState, kind: ClusterKind): RepairHost {
     sshArguments: [`root@${host.addresses[0]?.address}`],
     needsSudo: false,
     observation: observe(host, kind),
-    agent: kind === 'agent' ? { services, hasRepairedConf, isOlder, honorsHold: !isOlder, copy } : null,
+    agent: kind === 'agent' ? { services, hasRepairedConf, copy } : null,
   };
 }
 

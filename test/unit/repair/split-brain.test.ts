@@ -241,7 +241,7 @@ describe('beside a forced quorum', () => {
     assert.deepEqual(unreachable.plan().protection?.manualNodes, ['n3']);
   });
 
-  test('the plan says what would run twice, and what a watchdog, DLM or an older agent changes', () => {
+  test('the plan says what would run twice, and what a watchdog or DLM changes', () => {
     const ha = { resources: [{ id: 'vm:100', nodes: ['n1'] }], hasFencing: false };
     const plan = (kind: ClusterKind, change: HostChange): RepairPlan => {
       const cluster = forced(kind);

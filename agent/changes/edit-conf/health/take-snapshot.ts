@@ -38,7 +38,7 @@ export async function takeSnapshot(ports: HealthPorts, expected: string, withinM
     // Others have answered, so this node is not responding.
     if (answers.size > 0 && nodeIds.includes(member.nodeId)) return [];
     const seen = inferNode(status, member);
-    // An older agent publishes the version that it runs.
+    // A node that answers no questions publishes the version that it runs.
     const running = writable && !canAnswer(member.nodeId) ? (facts.get(member.nodeId)?.running ?? version) : version;
     const rejected =
       running === version ? [] : [`the cluster engine is running version ${running} instead of ${version}`];
@@ -56,7 +56,7 @@ const LOCAL_HA_MS = 2_000;
 const listOnline = (status: EngineStatus | null): MemberStatus[] =>
   status === null || status.state.kind === 'down' ? [] : status.members.filter(({ state }) => state === 'member');
 
-/** All members of a ring share its membership and quorum. A node with an older agent reports nothing more. */
+/** All members of a ring share its membership and quorum. */
 function inferNode(
   status: EngineStatus,
   member: MemberStatus,

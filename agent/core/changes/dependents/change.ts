@@ -65,7 +65,7 @@ export interface DependentAnswer {
   readonly detail: string;
 }
 
-/** A plan with the answers. Older agents and adopted clusters have none. */
+/** A plan with the answers. Adopted clusters have none. */
 export interface WithDependents {
   readonly dependents?: readonly DependentAnswer[];
 }

@@ -70,18 +70,18 @@ export interface ApplyPlan extends WithDependents {
     readonly silent: boolean;
     /** How to avoid the restart, or what else a person has to do; null when neither applies. */
     readonly advice: string | null;
-    /** The changes of a series differ only in their node. Missing from older agents. */
+    /** The changes of a series differ only in their node. */
     readonly series?: string;
   }[];
   readonly nodes: readonly PlannedNode[];
-  /** Missing from older agents. `warnings` repeats those that get worse. */
-  readonly consequences?: readonly Consequence[];
-  /** The review of the change, as the editor shows it. Both are missing from older agents. */
-  readonly findings?: readonly ReportedFinding[];
-  readonly timeline?: FailureTimeline | null;
+  /** `warnings` repeats those that get worse. */
+  readonly consequences: readonly Consequence[];
+  /** The review of the change, as the editor shows it. */
+  readonly findings: readonly ReportedFinding[];
+  readonly timeline: FailureTimeline | null;
   readonly warnings: readonly string[];
-  /** The warnings that repeat `findings`, with their rules, and the one that repeats `method`, with none. Missing from older agents. */
-  readonly repeats?: readonly { readonly warning: string; readonly rules: readonly string[] }[];
+  /** The warnings that repeat `findings`, with their rules, and the one that repeats `method`, with none. */
+  readonly repeats: readonly { readonly warning: string; readonly rules: readonly string[] }[];
   /** The present file would not work after a restart. A warning gives the reasons. */
   readonly isRollbackUnsafe?: true;
   /** The harm that the network test predicts. The apply is refused unless the user wants to test the rollback. */

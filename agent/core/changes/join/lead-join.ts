@@ -39,8 +39,7 @@ export interface JoinPorts {
     readonly name: string;
     addNode(first: AddNodeRequest, more: readonly AddNodeRequest[]): Promise<JoinTicket>;
     /**
-     * Has the members roll back at once, not only when their time is over. Members of the first release roll back only through this
-     * call.
+     * Has the members roll back at once, not only when their time is over.
      */
     undoAddNode(nodeId: number): Promise<unknown>;
   };

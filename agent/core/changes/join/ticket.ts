@@ -2,7 +2,7 @@
 import type { EngineKind } from '../../conf/engines.ts';
 
 export interface WatchdogTerms {
-  /** stonith-watchdog-timeout, negative when it is not known. Absent without watchdog fencing, and from an older agent. */
+  /** stonith-watchdog-timeout, negative when it is not known. Absent without watchdog fencing. */
   readonly watchdogWaitS?: number;
 }
 
@@ -14,9 +14,9 @@ export interface JoinTicket extends WatchdogTerms {
   readonly conf: string;
   /** /etc/corosync/authkey in base64, or null while the cluster has none. Secret. */
   readonly authkey: string | null;
-  /** The ids of the members that are in the ring. Missing from older agents. */
+  /** The ids of the members that are in the ring. */
   readonly inRing?: readonly number[];
-  /** The new node is to enter HA after its join. Missing from older agents. */
+  /** The new node is to enter HA after its join. */
   readonly hasHa?: true;
   /** The nodes that join with it. Their tickets differ by the node id only. */
   readonly more?: readonly { readonly name: string; readonly nodeId: number }[];

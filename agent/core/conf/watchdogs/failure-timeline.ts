@@ -35,8 +35,8 @@ export interface TimelineStep {
 
 interface Deadline {
   readonly atS: number;
-  /** The only step that the deadline applies to. Older agents omit it, and mean `fencing`. */
-  readonly step?: StepId;
+  /** The only step that the deadline applies to. */
+  readonly step: StepId;
   /** What happens then, as a sentence. */
   readonly text: string;
   /** The step that depends on the deadline has no safe margin. */

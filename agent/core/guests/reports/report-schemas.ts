@@ -53,15 +53,15 @@ export const guestReport = z.object({
   lock: name.nullable(),
   isTemplate: z.boolean(),
   isProtected: z.boolean(),
-  /** Storages of its disks that no other node has. Missing from older agents. */
+  /** Storages of its disks that no other node has. */
   ownStorages: z.array(path).optional().catch(undefined),
-  /** The oldest first. Missing from older agents, which have no snapshots, clones or cloud-init. */
+  /** The oldest first. */
   snapshots: z.array(guestSnapshot).optional().catch(undefined),
   /** The snapshot from which its present state descends. */
   parentSnapshot: name.nullable().optional().catch(undefined),
   /** The templates on whose disks this linked clone rests. */
   linkedTo: z.array(amount).optional().catch(undefined),
-  /** The first of its addresses; null when none is known. Missing from older agents, like the following fields. */
+  /** The first of its addresses; null when none is known. */
   address: guestAddress.nullable().optional().catch(undefined),
   /** A virtual machine's `cores` counts those of all its sockets. */
   sockets: amount.optional().catch(undefined),
@@ -112,7 +112,7 @@ export const guestDetails = z.object({
       isDown: z.boolean(),
     }),
   ),
-  /** The options of its drives and cards as its file has them, also those of empty drives. Missing from older agents. */
+  /** The options of its drives and cards as its file has them, also those of empty drives. */
   hardware: z.record(name, value).optional().catch(undefined),
   /** The options that change at its next start. Null: it is without the option. */
   pending: z.array(z.object({ key: name, now: value.nullable(), next: value.nullable() })),

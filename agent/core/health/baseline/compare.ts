@@ -179,7 +179,7 @@ const checkLink =
     if (before.size + after.size === 0 && !promises.newLinks.includes(link)) return null;
     // A node that has left is reported as such, and not once more for each of its links.
     const members = largestMembership(now);
-    // An older agent does not report its links.
+    // A node that answers no questions does not report its links.
     const answers = (id: number): boolean => now.nodes.some(({ links, nodeId }) => nodeId === id && links.length > 0);
     const isAdded = (id: number): boolean => promises.addedNodes.some(({ nodeId }) => nodeId === id);
     // Corosync reports link states only with knet, and no link exists in a cluster of one.

@@ -127,7 +127,7 @@ export function findCoverage(cluster: Fencing, node: string): Coverage {
   const watchdogs = cib.fenceDevices.filter(({ id }) => agentOf(id) === 'fence_watchdog');
   const sbd = cluster.observationOf(node)?.sbd;
   const runsSbd = sbd === undefined || sbd.state === 'unreadable' ? null : valueOf(sbd)?.runs === true;
-  // An older agent does not report the properties.
+  // A stored observation may lack the properties.
   const usesWatchdog = fencing === undefined ? runsSbd !== false : readWatchdogWait(fencing) !== 0;
   const hasWatchdog = usesWatchdog && runsSbd !== false && watchdogs.every((device) => listing.includes(device));
   const usable = [

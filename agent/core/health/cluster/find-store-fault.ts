@@ -11,9 +11,8 @@ function findOwnFault(node: Member, observation: Observation | null): StoreFault
   const reported = fileSystem?.stores?.faults.find(({ nodeId }) => nodeId === node.nodeId);
   if (reported !== undefined) return reported;
   const [outage] = findings;
-  if (outage?.part === 'files')
-    return { ...node, ...outage.clauses, ...(outage.id === 'silent' && { isFrozen: true }) };
-  return fileSystem?.ownProblem && { ...node, ...fileSystem.ownProblem };
+  if (outage?.part !== 'files') return undefined;
+  return { ...node, ...outage.clauses, ...(outage.id === 'silent' && { isFrozen: true }) };
 }
 
 /** The shell sees the mount also where the agent does not report. */

@@ -100,7 +100,7 @@ const listStandby = ({ agent, pacemaker, standby }: Observation): readonly NodeS
 export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonly ListedMember[]): AssessedNode<R>[] {
   const { entries, others, partitions, primary, reporters } = scene;
   const informed = [...listConfirming(scene), primary].map(({ observation }) => observation);
-  // An older agent does not report it, and neither does a node whose /etc/pve or Pacemaker is down.
+  // A node whose /etc/pve or Pacemaker is down does not report it.
   const [standbys = []] = informed.flatMap((own) => (own.standby.state === 'known' ? [listStandby(own)] : []));
   const views = informed.flatMap(({ pmxcfs }) =>
     pmxcfs.state === 'known' && pmxcfs.value.offline ? [pmxcfs.value.offline] : [],

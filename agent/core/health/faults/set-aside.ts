@@ -25,7 +25,7 @@ export function describeSetAside(summary: SetAsideSummary): Occurrence {
   };
 }
 
-/** A read-only node may have missed a dismissal, so it counts only while no writable node reports. Older agents report nothing. */
+/** A read-only node may have missed a dismissal, so it counts only while no writable node reports. */
 export function listOpenMerges(reports: readonly Partial<AgentFacts>[]): SetAsideSummary[] {
   const agents = reports.filter(({ setAside }) => setAside !== undefined);
   const writable = agents.filter(({ fileSystem }) => fileSystem?.writability.kind === 'writable');

@@ -9,7 +9,7 @@ export interface LocalFix extends Pick<Remedy, 'confirmation' | 'isManual' | 'te
 }
 
 export interface NodeFinding extends Finding<NodeFindingId> {
-  /** Replaces `remedy` in the assessment. That text still has the commands, for the log and for older apps. */
+  /** Replaces `remedy` in the assessment. That text still has the commands, for the log. */
   readonly localFix?: LocalFix;
   /** The cause and, after a colon, the step that helps. */
   readonly summary: string;

@@ -1,4 +1,4 @@
-/** Sums up the findings of a node as `trouble`, the one sentence that older apps read and that --json prints. */
+/** Sums up the findings of a node as `trouble`, the one sentence that --json prints. */
 import type { NodeFinding } from './fault.ts';
 
 export interface HealthProblem extends Pick<NodeFinding, 'part' | 'sinceMs'> {

@@ -103,7 +103,7 @@ export interface EngineStatus {
   /** config_version the engine runs with, which may lag behind the file. */
   readonly configVersion: number;
   readonly transport: string;
-  /** The UDP port of the first link; missing when corosync.conf cannot be read, and in reports of older agents. */
+  /** The UDP port of the first link; missing when corosync.conf cannot be read. */
   readonly port?: number;
   readonly localNode: NodeId;
   readonly ringId: RingId | null;

@@ -1,7 +1,8 @@
 /** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
+import type { ServiceFacts } from '../node/facts.ts';
+import { fault, type NodeFinding } from '../node/fault.ts';
 import type { VersionGap } from '../../agent-version.ts';
 import { nameConfVersion } from '../../conf/version-words.ts';
-import { fileSystemIn, findingsIn, type ReportedState } from '../older-findings.ts';
 import type { InterfaceAddress, MachineLoad } from '../../tool-output/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Hold } from './hold.ts';
@@ -9,7 +10,7 @@ import { absent, known, knownOrAbsent, NOT_COLLECTED, unreadable } from './obser
 import type { AgentFacts, Fact, NodeStandby, Observation, RejectedConf } from './observation.ts';
 
 /** The fields of NodeReport (agent/rpc/api.ts) that matter here. A command has only some of them. */
-export interface AgentReport extends Omit<ReportedState, 'engine'> {
+export interface AgentReport {
   readonly hostname: string;
   readonly agentVersion?: string;
   readonly versionGap?: VersionGap;
@@ -18,6 +19,8 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly addresses?: readonly InterfaceAddress[];
   readonly engine: EngineStatus | null;
   readonly fileSystem: AgentFacts['fileSystem'];
+  readonly services: readonly (ServiceFacts & { readonly name: string })[];
+  readonly findings?: readonly NodeFinding[];
   readonly localConfigVersion: number | null;
   readonly rejectedConf?: RejectedConf | null;
   readonly hold?: Hold | null;
@@ -40,18 +43,32 @@ export const describeApply = ({ author, version }: NonNullable<AgentReport['appl
 export const describeFirewallChange = ({ author, leader }: NonNullable<AgentReport['firewallChange']>): string =>
   `${author} is changing the firewall on ${leader}. Wait until that change is finished.`;
 
+/** The outage first. Where the report names none, its basic fields may still show one. */
+function listFindings(
+  { fileSystem, findings, services }: AgentReport,
+  { state }: EngineStatus,
+): readonly NodeFinding[] {
+  const told = findings ?? [];
+  if (told.some(({ part }) => part === 'engine' || part === 'files')) return told;
+  if (state.kind === 'down') return [fault('engine', 'failed', state.reason), ...told];
+  const pmxcfs = services.find(({ name }) => name === 'pmxcfs');
+  if (findings !== undefined || fileSystem !== null || pmxcfs === undefined) return told;
+  if (pmxcfs.state !== 'running') return [fault('files', 'failed', pmxcfs.reason ?? 'pmxcfs is not running')];
+  return [{ ...fault('files', 'silent', 'pmxcfs is running but not responding'), silentProgram: 'pmxcfs' }];
+}
+
 export function observeAgent(report: AgentReport, atMs: number): Observation {
   const { apply, engine, firewallChange, hostname, os = '', supervision } = report;
   const missing = unreadable(NOT_COLLECTED, atMs);
   const ifReported = <T>(value: T | undefined): Fact<T> => (value === undefined ? missing : known(value, atMs));
-  // Older agents report these two kinds of change only.
+  // A report without `underWay` still names these two kinds of change.
   const trial = apply ? describeApply(apply) : firewallChange ? describeFirewallChange(firewallChange) : null;
   const agent = {
-    findings: engine === null ? [] : findingsIn({ ...report, engine }),
+    findings: engine === null ? [] : listFindings(report, engine),
     ...(report.versionGap && { otherVersion: { version: report.agentVersion ?? '', gap: report.versionGap } }),
     diskVersion: report.localConfigVersion,
     ...(report.rejectedConf && { rejectedConf: report.rejectedConf }),
-    fileSystem: fileSystemIn(report.fileSystem),
+    fileSystem: report.fileSystem,
     ...(report.armedWatchdog && { armedWatchdog: report.armedWatchdog }),
     underWay: report.underWay ?? trial,
     ...(report.isChanging === true && { isChanging: true as const }),

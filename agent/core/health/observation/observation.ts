@@ -10,7 +10,7 @@ import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { SetAsideSummary } from '../set-aside.ts';
 import type { NodeFinding } from '../node/fault.ts';
-import type { StoreHealth, StoreProblem } from '../node/store-fault.ts';
+import type { StoreHealth } from '../node/store-fault.ts';
 import type { InterfaceAddress, LoadCounters, MachineLoad } from '../../tool-output/machine-questions.ts';
 import type { ProxmoxHa } from '../../tool-output/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../../tool-output/read-cmap.ts';
@@ -192,10 +192,8 @@ export interface AgentFacts {
   readonly fileSystem: {
     readonly synced: boolean;
     readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
-    /** Missing in reports of older agents. */
+    /** Missing in local mode. */
     readonly stores?: StoreHealth;
-    /** Why this node has stopped writing, where `stores` does not tell. */
-    readonly ownProblem?: StoreProblem;
     readonly emptied?: EmptiedTree;
     readonly isPreferred?: true;
   } | null;
@@ -211,7 +209,7 @@ export interface AgentFacts {
   readonly joining?: readonly number[];
   /** The number of guests of each node that has some; null when it is unknown. */
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
-  /** The merges whose discarded changes are not dismissed. Missing when that is unknown, and from older agents. */
+  /** The merges whose discarded changes are not dismissed. Missing when that is unknown. */
   readonly setAside?: readonly SetAsideSummary[] | undefined;
   /** The acknowledged events that are stored in /etc/pve. */
   readonly acknowledged?:
@@ -253,7 +251,7 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly load: Fact<MachineLoad>;
   readonly software: Fact<Software>;
   readonly addresses: Fact<readonly InterfaceAddress[]>;
-  /** Missing in the reports of older agents, and in older recordings. */
+  /** Missing in older recordings. */
   readonly cabling?: Fact<Cabling> | undefined;
   /** The names of the cluster daemons that run. */
   readonly processes: Fact<readonly string[]>;
@@ -316,7 +314,7 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly trial: Fact<TrialState>;
   /** An address change that has not ended on this host. Only a shell collects it. */
   readonly addressChange?: Fact<AddressChange>;
-  /** Missing in the reports of older agents, and in older recordings. */
+  /** Missing in older recordings. */
   readonly hold?: Fact<Hold>;
   /** The ring ID in KEPT_FILE. Missing in older recordings. */
   readonly keptRing?: Fact<string>;

@@ -56,17 +56,12 @@ const isUp = ({ node }: Member): boolean => engineOf(node) !== null || isRunning
 const isHeld = ({ node }: Member): boolean => holdOf(node) !== null;
 const runsDlm = ({ node }: Member): boolean => runsDaemon(node.observation, 'dlm_controld') === true;
 
-/** Such an agent knows no choice, so the copy wins that would win anyway. */
-const hasOlderAgent = (members: readonly Member[]): boolean =>
-  members.some(({ node: { agent } }) => agent?.isOlder === true || agent?.copy?.provenance === null);
-
 /** An earlier choice stands, also after a reboot has taken the quorum of the kept side. */
 function chooseSide(sides: readonly Side[], { evidence, members, merge, request }: Situation): Side | undefined {
   const having = (name: string | undefined): Side | undefined =>
     sides.find((side) => namesOfSide(side).includes(name ?? ''));
   const earlier = members.flatMap(({ node }) => holdOf(node)?.keptNodes ?? []);
   return (
-    (hasOlderAgent(members) ? having(merge.keeper?.name) : undefined) ??
     having(request.keepDataOf) ??
     earlier.map(having).find((side) => side?.members.some(isHeld) === false) ??
     (evidence.kind === 'agent' ? having(merge.keeper?.name) : undefined) ??
@@ -175,19 +170,14 @@ function listWarnings(kept: Side, discarded: readonly Member[], restartsPmxcfs: 
     return names.length === 0 ? [] : [describe(listed(names))];
   };
   return [
-    ...(hasOlderAgent(situation.members)
-      ? [
-          'A node has an agent older than 0.4.0, so a forced quorum wins even against a majority, and you cannot choose.',
-        ]
-      : []),
     ...about(
       ({ node }) => isWatchdogArmed(node) && !isQuorate(node),
       (names) => `Without quorum, the HA watchdog resets ${names} within a minute. The hold lasts across that reset.`,
     ),
     ...about(
-      ({ node }) => !needsDropIn(node, situation) && node.agent?.honorsHold !== true,
+      ({ node }) => !needsDropIn(node, situation) && node.agent === null,
       (names) =>
-        `The hold does not last across a reboot of ${names}, which needs ${kind === 'agent' ? 'a newer agent' : 'systemd'} for that. The kept data wins in any case.`,
+        `The hold does not last across a reboot of ${names}, which needs systemd for that. The kept data wins in any case.`,
     ),
     ...about(
       ({ node }) => kind === 'agent' && isRunning(node, 'pacemaker') && !hasSystemd(node.observation),
@@ -230,7 +220,7 @@ export function planProtection(situation: Situation): ProtectionPlan | null {
   const target = findRaise(situation, hasUnseen);
   // The counter of a stopped node is known exactly, so a later step can outrank it without a restart.
   const raisesLater = kind === 'proxmox' && !hasUnseen && !discarded.some(runsDlm);
-  const canPrefer = kind !== 'plain' && !hasOlderAgent(members);
+  const canPrefer = kind !== 'plain';
   const raiseTo = raisesLater || !canPrefer ? null : target;
   const held = nodeNames(discarded);
   const keptNames = listed(namesOfSide(kept));

@@ -17,7 +17,6 @@ export const adoptedDriver: Omit<
     adjustsQDeviceVotes: false,
     renewsQDevice: false,
     joinProxmoxHosts: false,
-    removeWithoutQuorum: false,
     removal: 'stops-corosync',
     keepTaskLog: false,
     shareFiles: false,

@@ -3,7 +3,6 @@ import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
 import { whyNotForBuilds } from '../../../../agent/core/conf/upgrade.ts';
 import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
-import type { AgentClient } from '../../agent/client.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import { openCapturedConf } from '../../captures/captured-conf.ts';

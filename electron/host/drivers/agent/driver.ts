@@ -14,7 +14,6 @@ import { join, preflightJoin } from './add-nodes.ts';
 import { planApplyCommands } from './apply-commands.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
 import { changeGuests } from './change-guests.ts';
-import { repairWithFile } from '../repair/run-repair.ts';
 import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf } from './conf.ts';
 import { moveEngine, planMove, restartEngine } from './engine.ts';
 import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
@@ -47,7 +46,6 @@ export const agentDriver: ClusterDriver = {
     adjustsQDeviceVotes: true,
     renewsQDevice: false,
     joinProxmoxHosts: false,
-    removeWithoutQuorum: true,
     removal: 'leaves',
     keepTaskLog: true,
     shareFiles: true,
@@ -106,7 +104,6 @@ export const agentDriver: ClusterDriver = {
   rename: renameThroughAgent,
   addressChange: changeAddressesWith(openAgentCluster),
   liveChange: { planLiveChange, changeLive },
-  emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },
   agentUpgrade: { planAgentUpgrade, upgradeAgents },
   shutdown: { kind: 'agent' },

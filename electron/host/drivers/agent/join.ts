@@ -181,9 +181,8 @@ export async function membersChecks(
   const found = await (more.length === 0 ? member.preflightAdd(first) : member.preflightAdd(first, more));
   const { apart, checks, place, places } = found;
   if (more.length === 0) return { checks, places: place === null ? [] : [place], apart: null };
-  if (places !== undefined || (apart === undefined && place === null))
-    return { checks, places: places ?? [], apart: null };
-  // An older agent has looked at the first host only.
+  if (apart === undefined) return { checks, places: places ?? [], apart: null };
+  // The hosts can only join one after the other, so the member has placed the first one alone.
   const rest = await Promise.all(more.map((request) => member.preflightAdd(request)));
   const all = [place, ...rest.map((one) => one.place)].flatMap((one, index) =>
     one === null ? [] : [{ ...one, nodeId: one.nodeId + index }],
@@ -196,7 +195,7 @@ export async function membersChecks(
   return {
     checks: [...checks, ...ofRest],
     places: all.length === requests.length ? all : [],
-    apart: apart ?? 'the members have an older agent',
+    apart,
   };
 }
 

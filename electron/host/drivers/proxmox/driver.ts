@@ -13,7 +13,6 @@ import { renameWith } from '../adopted/rename.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
 import { listBootGuests } from './boot-guests.ts';
-import { bringBack } from './bring-back.ts';
 import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
 import { proxmoxCreation } from './creation.ts';
@@ -73,7 +72,6 @@ export const proxmoxDriver: ClusterDriver = {
   rename: renameWith(planProxmoxRename),
   qdevice: changeQDeviceWith(proxmoxQDevice),
 
-  bringBack,
   recoverGuests,
   rolling: {
     ledBy: 'app',

@@ -38,7 +38,7 @@ export const completeObservation = (own: Observation, answers: Answers, clockMs:
 });
 
 function readAgent(report: NodeReport, answers: Answers, observation: Observation): RepairFacts['agent'] {
-  const { engine, fileSystem, findings = [], hasRepairedConf, services } = report;
+  const { engine, findings = [], hasRepairedConf, services } = report;
   const runs = (name: string): boolean => services.some((found) => found.name === name && found.state === 'running');
   return {
     services: {
@@ -49,9 +49,7 @@ function readAgent(report: NodeReport, answers: Answers, observation: Observatio
       ...(usesPacemaker(observation) && { pacemaker: runsPacemaker(observation) }),
     },
     hasRepairedConf: hasRepairedConf === true,
-    isOlder: hasRepairedConf === undefined,
-    honorsHold: report.hold !== undefined,
-    copy: readCopy(answers.get('copy'), fileSystem?.version),
+    copy: readCopy(answers.get('copy')),
     // The command opens a duplicate, which may be inconsistent while pmxcfs writes to the original.
     damage: runs('pmxcfs') ? undefined : readDamage(answers.get('copy')),
   };

@@ -70,14 +70,9 @@ const copyReport: z.ZodType<CopyReport> = z.object({
   }),
 });
 
-/** An older agent does not know the command. */
-const USAGE_ERROR = 2;
-
-/** Reads the output of `pmxcfs describe --json`; null if the copy is unknown. `reported` is the version in the agent's status. */
-export function readCopy(answer: Answer | undefined, reported = { epoch: 0, index: 0 }): CopyReport | null {
+/** Reads the output of `pmxcfs describe --json`; null if the copy is unknown. */
+export function readCopy(answer: Answer | undefined): CopyReport | null {
   if (answer?.kind !== 'said') return null;
-  if (answer.code === USAGE_ERROR)
-    return { version: reported, confirmed: reported.index, mayHaveLostWrites: false, provenance: null, files: null };
   try {
     return copyReport.parse(JSON.parse(answer.text.split('\n').find((line) => line.startsWith('{')) ?? ''));
   } catch {

@@ -176,14 +176,6 @@ export function startRepair(
   );
 }
 
-/** The call `emergencyConf` of earlier releases. It has no way to confirm anything. */
-export async function repairWithFile(context: DriverContext, clusterId: string, text: string): Promise<string> {
-  const { blockers, confirmations, id } = await reviewRepair(context, clusterId, { text });
-  if (blockers.length > 0) throw new Error(blockers.join(' '));
-  if (confirmations.length > 0) throw new Error('This change needs a confirmation. Use Repair instead.');
-  return startRepair(context, clusterId, { text }, { planId: id, confirmed: [] });
-}
-
 /** The order of the nodes does not matter for these. Where Corosync must start on one node at a time, the plan has a wait in between. */
 const CONCURRENT =
   /^(back-up|hold|keep-side|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(members|pacemaker|qdevice|nodelist))$/;

@@ -52,8 +52,7 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
       'hp3',
       `systemctl stop corosync; sed -i '/token: 3500/d; s/config_version: .*/config_version: 1/' ${LOCAL_CONF}`,
     );
-    await rig.app.plan(['files-differ']);
-    const { error, state } = await rig.app.bringBack(3);
+    const { error, state } = await rig.app.attempt(await rig.app.plan(['files-differ']));
     assert.equal(state, 'done', error ?? '');
     await rig.run('hp3', `cmp ${LOCAL_CONF} ${SHARED_CONF} && corosync-quorumtool -s -i | grep -q "^Nodes: *3"`);
   });

@@ -317,7 +317,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     assert.equal(read('pve1', FILE), old);
   });
 
-  test('a node that has missed a change is reported, and bringBack refuses it while its /etc/pve would win', async () => {
+  test('a node that has missed a change is reported until it has the present file', async () => {
     await hosts.run('pve3', 'service corosync stop');
     await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
     const old = on.onDisk('pve3');
@@ -336,19 +336,9 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       );
     });
 
-    const bringBack = (nodeId: number) => on.app.api.bringBack(on.cluster.id, nodeId);
-    await assert.rejects(bringBack(2), /is not isolated by an outdated corosync\.conf/);
-    const setWrites = (count: number): Promise<string> =>
-      hosts.run(
-        'pve3',
-        `service pve-cluster stop && sqlite3 /var/lib/pve-cluster/config.db 'UPDATE tree SET version = ${count} WHERE inode = 0' && service pve-cluster start`,
-      );
-    await setWrites(900_000);
-    await assert.rejects(bringBack(3), /pve3 needs more than the cluster's corosync\.conf/);
     assert.equal(on.onDisk('pve3'), old);
 
-    // Repair cannot verify /etc/pve on these hosts, so hosts/adopted/proxmox/repair-files has the call that succeeds.
-    await setWrites(1);
+    // Repair cannot verify /etc/pve on these hosts, so hosts/adopted/proxmox/repair-files tests it.
     writeFileSync(hosts.path('pve3', LOCAL_CONF), next);
     await hosts.run('pve3', 'service corosync start');
     await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
