@@ -1,6 +1,8 @@
 /** The guests (virtual machines and containers) whose definitions lie in the tree. */
+import type { ArchivedGuests } from '../core/health/observation/observation.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { fromBase64, namesIn } from '../node/tree/tree-files.ts';
+import { ARCHIVE, removedNodes } from '../rollout/news/removed-nodes.ts';
 
 /** Folders of a node's guests. */
 const GUEST_FOLDERS = ['qemu-server', 'lxc', 'openvz'] as const;
@@ -39,25 +41,38 @@ export interface NodeGuests {
   readonly guests: number;
 }
 
+/** A node that was online at its removal has kept its guests, so their archived files are only copies. */
+async function listArchivedGuests(tree: TreeAccess): Promise<ArchivedGuests[]> {
+  const guests = await allGuests(tree, ARCHIVE);
+  const records = guests.length === 0 ? [] : (await removedNodes(tree)).sort((a, b) => b.atMs - a.atMs);
+  return [...Map.groupBy(guests, ({ node }) => node)].flatMap(([node, own]) => {
+    const record = records.find(({ name }) => name === node);
+    const ids = own.map(({ type, vmid }) => `${type === 'qemu-server' ? 'vm' : 'ct'}:${vmid}`);
+    return record?.wasOffline === true ? { node, ids, removedMs: record.atMs } : [];
+  });
+}
+
 const COUNT_EVERY_MS = 5_000;
 
 /** Counts the guests of all nodes in the background, and only after changes, so that no caller waits. */
 export class GuestCounter {
-  readonly #tree: Pick<TreeAccess, 'read'>;
+  /** As of the last count. */
+  archived: readonly ArchivedGuests[] = [];
+  readonly #tree: TreeAccess;
   readonly #changed: () => void;
   #counts: readonly NodeGuests[] | null = null;
   #isStale = true;
   #countedMs = -Infinity;
 
   /** `changed` is called after each new count. */
-  constructor(tree: Pick<TreeAccess, 'read'>, changed: () => void) {
+  constructor(tree: TreeAccess, changed: () => void) {
     this.#tree = tree;
     this.#changed = changed;
   }
 
   /** '' stands for all paths. */
   noteChange(path: string): void {
-    this.#isStale ||= path === '' || isOfGuests(path);
+    this.#isStale ||= path === '' || isOfGuests(path) || path.startsWith(ARCHIVE);
   }
 
   /** The number of guests of each node that has some; null before the first count. */
@@ -73,6 +88,7 @@ export class GuestCounter {
   async #count(): Promise<void> {
     try {
       this.#counts = countGuests(fromBase64(await this.#tree.read('.vmlist')));
+      this.archived = await listArchivedGuests(this.#tree);
       this.#changed();
     } catch {
       // pmxcfs does not run yet, or has stopped.

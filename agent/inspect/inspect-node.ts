@@ -61,7 +61,7 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     const unlisted = status.state.kind === 'down' ? notListed(machine) : null;
     if (unlisted !== null) return unlisted;
     if (status.state.kind === 'down' && findHold(layout) !== null)
-      return fault('engine', 'held', HELD, 'use Repair in the app to let it rejoin');
+      return fault('engine', 'held', HELD, 'use the Health panel of the app to let it rejoin');
     const isBundled = status.engine === BUNDLED;
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;

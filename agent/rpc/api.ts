@@ -3,6 +3,7 @@
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
 import type { VersionGap } from '../core/agent-version.ts';
+import type { ArchivedGuests } from '../core/health/observation/observation.ts';
 import type { Hold } from '../core/health/observation/hold.ts';
 import type { JoinTicket } from '../core/changes/join/ticket.ts';
 import type { ApplyHealth } from '../core/health/baseline/compare.ts';
@@ -151,6 +152,8 @@ export interface NodeReport {
   readonly load?: MachineLoad;
   /** The guests of each node that has some, as the tree tells it. Missing on hosts without an agent. */
   readonly guests?: readonly NodeGuests[];
+  /** Missing when there are none. */
+  readonly archivedGuests?: readonly ArchivedGuests[];
   /** Why guests of this node have not started: a sentence while they wait for quorum. */
   readonly guestsWaiting?: string | null;
   /** The nodes of the cluster that are in standby. Missing while it cannot be read. */

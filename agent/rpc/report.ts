@@ -51,7 +51,9 @@ export async function composeReport(
   {
     firewallTrial,
     ...measured
-  }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting' | 'isChanging'> & { firewallTrial(): FirewallTrial | null },
+  }: Pick<NodeReport, 'load' | 'guests' | 'archivedGuests' | 'guestsWaiting' | 'isChanging'> & {
+    firewallTrial(): FirewallTrial | null;
+  },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
   const summaries = isClustered ? readOpenSummaries(node.tree).catch(() => null) : null;

@@ -119,6 +119,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     return composeReport(node, fileSystem, inspect, {
       ...(load !== null && { load }),
       ...(counts !== null && { guests: counts }),
+      ...(guests.archived.length > 0 && { archivedGuests: guests.archived }),
       guestsWaiting: guestsWaiting(layout, engine.status()),
       ...(isMarkedAsChanging(layout, Date.now()) && { isChanging: true }),
       firewallTrial,

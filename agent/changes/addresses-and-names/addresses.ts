@@ -161,7 +161,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   if (away.length > 0 && kind !== 'remove-link') {
     return (
       `${joinMemberNames(away)} is offline: its new address cannot be verified, and it would not find the ` +
-      `others when it is back online. It must be online or removed first. ${SEE_STATUS} If its address has already changed, start Repair from the Health panel of the app.`
+      `others when it is back online. It must be online or removed first. ${SEE_STATUS} If its address has already changed, use the repair in the Health panel of the app.`
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'

@@ -72,7 +72,7 @@ async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][n
   return warns(
     state === 'member'
       ? `${has} Migrate them to another node first if they should remain in the cluster.`
-      : `${has} "pvecm restore-files ${quote(name)}" restores ${numbers.length === 1 ? 'its' : 'their'} configuration from the archive.`,
+      : `${has} "pvecm restore-files ${quote(name)}" restores ${numbers.length === 1 ? 'its' : 'their'} configuration from the archive. In the app, the Health panel offers that after the removal.`,
   );
 }
 

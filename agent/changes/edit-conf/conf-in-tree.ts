@@ -68,6 +68,7 @@ async function recordRemovals({ clock, log, sealingKey, tree }: Ports, rollout: 
       by,
       atMs: clock.now(),
       key: sealingKey(),
+      wasOffline: !rollout.nodes.includes(nodeId),
       traces: null,
     });
     log('notice', `${by} removed ${name} from the cluster`);

@@ -4,6 +4,7 @@
  */
 import type { EngineKind } from '../../core/conf/engines.ts';
 import { listed } from '../../core/conf/named-node.ts';
+import { guestOwners } from '../../guests/guests.ts';
 import { handOver, movePorts } from '../../guests/ha/moves.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
@@ -29,6 +30,8 @@ import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
 const BACK_MS = 90_000;
 /** A new node is reached by SSH when this one has copied its keys from the tree. */
 const KEYS_MS = 20_000;
+/** The node is already fenced, so only the starts of its guests are left. */
+const RECOVERY_MS = 120_000;
 const POLL_MS = 500;
 
 const runs = (node: HaNode | undefined): boolean => /^(online|standby|maintenance)$/.test(node?.state ?? '');
@@ -224,6 +227,22 @@ export async function untilPacemakerIsWhole({ engine }: Pick<Node, 'engine'>): P
     throw new Error(
       `Pacemaker is not running on ${listed(unclean)}, and the others would fence that node. Start it there with "ringmaster-agent service start pacemaker", or power the node off.`,
     );
+}
+
+/** HA moves the file of a guest only when it starts the guest on another node. A removal before that would archive the file. */
+export async function waitForRecovery(self: Node, offline: readonly string[], say: Say): Promise<void> {
+  if (offline.length === 0 || (await look(self)) === null) return;
+  const isRecovered = async (): Promise<boolean> => {
+    const [{ resources }, owners] = await Promise.all([lookAtPacemaker(), guestOwners(self.tree)]);
+    return !resources.some(
+      ({ isManaged, isWanted, state, vmid }) =>
+        offline.includes(owners.get(vmid ?? 0) ?? '') && isWanted && isManaged && state !== 'blocked',
+    );
+  };
+  if (await isRecovered()) return;
+  say(`waiting until HA has recovered the guests of ${listed(offline)}`);
+  if (!(await until(isRecovered, RECOVERY_MS, POLL_MS)))
+    say('HA has not recovered all guests, so the rest is archived');
 }
 
 /**

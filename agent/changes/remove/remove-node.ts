@@ -14,7 +14,7 @@ import type { Node } from '../../node/node.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { askDependents, askInEmergency, consentOfDependents, refusalIn } from '../dependents/ask.ts';
 import type { DependentAnswer, ShapeChange } from '../../core/changes/dependents/change.ts';
-import { afterRollback, forgetInHa, leaveHa } from '../ha/follow-members.ts';
+import { afterRollback, forgetInHa, leaveHa, waitForRecovery } from '../ha/follow-members.ts';
 import { Procedure, UNWATCHED, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import type { Stage } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
@@ -88,6 +88,11 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
   const { plan, rollout, returnToHa } = await procedure.step('look', async (say) => {
     const { apply, plan: removal, present } = await planned(self, request.nodes);
     [...removal.sentences, ...answerLines(removal.dependents)].forEach(say);
+    await waitForRecovery(
+      self,
+      removal.nodes.flatMap(({ name, state }) => (state === 'absent' ? name : [])),
+      say,
+    );
     const returnToHa = await leaveHa(self, names, say);
     const { fromVersion, version, text: after, method } = apply;
     const status = (await changeableConf(self)).status;

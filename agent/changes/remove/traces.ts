@@ -4,6 +4,7 @@
  * command has to keep running for it.
  */
 import { counted } from '../../core/counted.ts';
+import { guestsOf } from '../../guests/guests.ts';
 import { endStandby } from '../../node/standby.ts';
 import { isEncrypted, readTreeConf } from '../../node/conf-write.ts';
 import type { Clock } from '../../core/procedure.ts';
@@ -141,13 +142,19 @@ export const archivedNodes = (tree: TreeAccess): Promise<string[]> => namesIn(tr
 
 /**
  * Moves the files of a removed node back to nodes/NAME. Returns those that stay in the archive, because something has their
- * path or number by now.
+ * path or number by now. With `target`, only its guests are restored, and they then belong to that node.
  */
-export async function restoreFiles(tree: TreeAccess, name: string): Promise<string[]> {
+export async function restoreFiles(tree: TreeAccess, name: string, target?: string): Promise<string[]> {
   const names = await archivedNodes(tree);
   if (!names.includes(name))
     throw new Error(
       `no archived files were found for node ${name}. ${names.length === 0 ? 'The archive is empty' : offerOf(names, name)}`,
     );
-  return moveFolder(tree, `${ARCHIVE}/${name}`, `nodes/${name}`);
+  if (target === undefined) return moveFolder(tree, `${ARCHIVE}/${name}`, `nodes/${name}`);
+  const left: string[] = [];
+  for (const type of new Set((await guestsOf(tree, name, ARCHIVE)).map((guest) => guest.type))) {
+    const paths = await moveFolder(tree, `${ARCHIVE}/${name}/${type}`, `nodes/${target}/${type}`);
+    left.push(...paths.map((path) => `${type}/${path}`));
+  }
+  return left;
 }

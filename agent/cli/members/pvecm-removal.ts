@@ -14,6 +14,7 @@ import type { DependentAnswer } from '../../core/changes/dependents/change.ts';
 import { leaveAlone } from '../../changes/remove/leave-alone.ts';
 import { restoreFormerTree } from '../../changes/remove/former-tree.ts';
 import { removedNodes } from '../../rollout/news/removed-nodes.ts';
+import { nameOrId, nodeNamed } from '../../core/conf/named-node.ts';
 import { archivedNodes, restoreFiles } from '../../changes/remove/traces.ts';
 import type { RemovalPlan } from '../../changes/remove/plan.ts';
 import { authorOf } from '../../node/node.ts';
@@ -163,11 +164,18 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .command('restore-files')
     .description("restore a removed node's archived files to /etc/pve/nodes")
     .addArgument(new Argument('<name>', 'name of the removed node'))
+    .option('--to <node>', 'restore only its guests, and assign them to this node')
     .addOption(jsonOption)
-    .action(async (name: string, options: JsonOption) => {
-      await context.clusterStatus();
-      const left = await restoreFiles(node.tree, name);
-      const words = `The files of ${name} were restored to /etc/pve/nodes/${name}.`;
+    .action(async (name: string, options: JsonOption & { readonly to?: string }) => {
+      const { members } = await context.clusterStatus();
+      const member = options.to === undefined ? null : nodeNamed(members, options.to);
+      if (member?.ok === false) throw new Error(member.error);
+      const target = member === null ? undefined : nameOrId(member.value);
+      const left = await restoreFiles(node.tree, name, target);
+      const words =
+        target === undefined
+          ? `The files of ${name} were restored to /etc/pve/nodes/${name}.`
+          : `The guests of ${name} now belong to ${target}. They were not started.`;
       const rest =
         left.length === 0
           ? ''

@@ -1,6 +1,6 @@
 /** The manual procedures that findings and refusals name beside the app's repair, for clusters without our agent. */
 
-export const USE_REPAIR = 'Start Repair from the Health panel of the app.';
+export const USE_REPAIR = 'Use the repair in the Health panel of the app.';
 /** For refusals, which cannot tell whether a node may simply be started. While quorum is forced, it may not. */
 export const SEE_HEALTH = 'The Health panel says how offline nodes can return.';
 /** The same for the refusals of our agent, which are also read without the app. */
@@ -16,4 +16,4 @@ export const CHANGE_ADDRESS_ON_PROXMOX =
   'if HA is in use, disarm it first. Correct /etc/pve/corosync.conf on a node with quorum and raise its config_version. Copy the file to /etc/corosync/corosync.conf on the moved node. Run "systemctl restart corosync" on that node, and then on every other node.';
 
 export const describeQuorumRecovery = (hasPvecm: boolean): string =>
-  `Bring the offline nodes back, or start Repair from the Health panel of the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;
+  `Bring the offline nodes back, or use the repair in the Health panel of the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;

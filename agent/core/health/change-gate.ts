@@ -62,7 +62,7 @@ const describeStoppedTimers = (names: readonly string[]): string | null =>
 function describeSplitBrain(partitions: GatedCluster['quoratePartitions'], stage: ChangeStage): string {
   const sides = listed(partitions.map((names) => `(${names.join(', ')})`));
   const state = `during a split brain: the partitions ${sides} each have quorum`;
-  const remedy = 'start Repair from the Health panel of the app, or power off the nodes of all partitions but one';
+  const remedy = 'use the repair in the Health panel of the app, or power off the nodes of all partitions but one';
   return stage === 'keep'
     ? `The change cannot be kept ${state}, so it would apply to only one of them. Roll it back, and then ${remedy}.`
     : `The cluster cannot be changed ${state}, so a change would reach only one of them. Resolve that first: ${remedy}.`;

@@ -15,9 +15,15 @@ export interface Evidence {
 
 /** A remedy that the app can carry out with one click. */
 export type Action =
-  | { readonly kind: 'install-agent' | 'recover-guests'; readonly nodeId: number; readonly name: string }
+  | {
+      readonly kind: 'install-agent' | 'recover-guests';
+      readonly nodeId: number;
+      readonly name: string;
+    }
   /** `canRejoin`: Repair can add the node again instead. */
   | { readonly kind: 'separate-node'; readonly nodeId: number; readonly name: string; readonly canRejoin: boolean }
+  /** Repair adds the deleted node again. */
+  | { readonly kind: 'rejoin-node'; readonly name: string }
   | { readonly kind: 'remove-nodes'; readonly nodes: readonly { readonly nodeId: number; readonly name: string }[] }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
@@ -25,7 +31,7 @@ export type Action =
 
 /** Work that needs someone at the machines. The text of the remedy asks for it. */
 export type ManualTask =
-  | { readonly kind: 'power-on'; readonly nodes: readonly string[] }
+  | { readonly kind: 'power-on' | 'power-off'; readonly nodes: readonly string[] }
   | { readonly kind: 'fix-network' };
 
 /** One command of a fix. It runs as root. */

@@ -111,9 +111,10 @@ function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'r
   const { fix, quote, remedy } = found;
   const said = quote && `${quote.tool} on ${quote.node} reports: "${quote.text}"`;
   const reason = [...listCauseSentences(found), said].filter(Boolean).join(' ');
-  if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
+  if (remedy === null)
+    return { reason, nextStep: isRepairable(found) ? 'The Health panel offers the repair.' : WATCH_HEALTH };
   if (!isRepairable(found)) return { reason, nextStep: remedyText(remedy) || WATCH_HEALTH };
-  const repair = fix === 'steps' ? 'Repair offers the steps.' : 'Run Repair.';
+  const repair = fix === 'steps' ? 'Repair offers the steps.' : 'The Health panel offers the repair.';
   return { reason, nextStep: [inlineCommands(remedy).text, remedy.doNot, repair].filter(Boolean).join(' ') };
 }
 

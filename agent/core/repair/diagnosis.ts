@@ -138,9 +138,11 @@ export function diagnose(
   plan: RepairPlan,
   planWith: (request: RepairRequest) => RepairPlan,
 ): Diagnosis {
-  const offer = offerPlan(plan, planWith);
+  const { contest } = assessment.facts.cluster;
+  // The cluster already continues without the missing nodes. Their finding leads to their return or their removal.
+  const offer = offerPlan(contest?.waiting === undefined ? plan : { ...plan, missingNodes: null }, planWith);
   const all = findings.flatMap(withEffects);
-  const causes = listCauses(plan, findings, assessment.facts.cluster.contest);
+  const causes = listCauses(plan, findings, contest);
   const refusals = findings
     .filter((found) => !assessment.allFindings.includes(found))
     .map((found): DiagnosisNote => ({

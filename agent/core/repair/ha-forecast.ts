@@ -1,6 +1,8 @@
 /** Says what HA will fence or start once the cluster has quorum again. */
 import { listed } from '../conf/named-node.ts';
+import { valueOf } from '../health/observation/observation.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { findGuestOwners } from './guests.ts';
 import { resourcesOf, isInstalled } from './host.ts';
 import { nodeNames, type ListedNode } from './roster.ts';
 import type { Findings } from './plan-types.ts';
@@ -11,6 +13,20 @@ interface Outcome {
   /** Nodes that stay in the cluster and are still absent. */
   readonly absent: readonly ListedNode[];
   readonly removed: readonly ListedNode[];
+}
+
+/** Names the guests that a removal leaves without a node. */
+export function describeGuestsLeft({ keeper, removed }: Outcome): Findings {
+  if (keeper === undefined) return {};
+  const names = nodeNames(removed);
+  const managed = resourcesOf(keeper).map(({ id }) => id);
+  const ids = [...findGuestOwners(keeper)].flatMap(([id, node]) =>
+    names.includes(node) && !managed.includes(id) ? id : [],
+  );
+  const counted = valueOf(keeper.observation.agent)?.guestCounts?.some(({ node }) => names.includes(node)) === true;
+  if (ids.length === 0 && !counted) return {};
+  const guests = ids.length > 0 ? listed(ids) : `the guests of ${listed(names)}`;
+  return { warnings: [`After the removal, the Health panel offers to recover ${guests} on another node.`] };
 }
 
 /** Starting what is configured to run is the purpose of the repair. Only the consequences for absent nodes are warnings. */

@@ -18,7 +18,7 @@ import { withDamagedDatabases } from './damaged-database.ts';
 import { withEmptiedTree } from './emptied-tree.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { findFileCauses } from './file-causes.ts';
-import { forecastHa } from './ha-forecast.ts';
+import { describeGuestsLeft, forecastHa } from './ha-forecast.ts';
 import { isRunning, isCorosyncSilent, nameOf } from './host.ts';
 import { planMajority, reachesMajority, removeNodes } from './majority.ts';
 import { rosterOf, nodeNames, type Member } from './roster.ts';
@@ -233,6 +233,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     { causes: lacksQuorum && steps.length === 0 ? [describeNoQuorum(members)] : [] },
     // While the network is down no step runs, and a cause says what happens then.
     steps.length === 0 || split.causes?.some((cause) => cause === merge.pending) === true ? {} : merge,
+    steps.length > 0 ? describeGuestsLeft({ keeper, absent, removed }) : {},
     steps.length > 0 && wakesHa ? forecastHa({ keeper, absent, removed }, evidence) : {},
     {
       warnings:

@@ -18,6 +18,8 @@ const record = z.object({
   atMs: z.number(),
   /** Digest of the cluster's key at that time: the node still has it. Null without a key. */
   key: z.nullable(z.string()),
+  /** It took no guest along, so the status offers to recover those in the archive. Missing in the records of older agents. */
+  wasOffline: z.optional(z.boolean()),
   /** A sentence for each trace that was removed; null until then. */
   traces: z.nullable(z.array(z.string())),
 });

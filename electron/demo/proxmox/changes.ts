@@ -22,6 +22,14 @@ export function renameServer(cluster: SimulatedCluster, from: string, to: string
   installConf(cluster, server, conf);
 }
 
+/** The guests of the node leave with it. `conf`: the file of the other nodes; null if they no longer list it. */
+export function separateServer(cluster: SimulatedCluster, name: string, member: string, conf: string | null): void {
+  const cleared = { key: null, diskConf: null, sharedConf: null, runningConf: null, isWatchdogArmed: false };
+  if (conf !== null) installConf(cluster, cluster.server(member), conf);
+  Object.assign(cluster.server(name), cleared);
+  cluster.guests = cluster.guests.filter(({ node }) => node !== name);
+}
+
 function setAddress(server: Server, network: number, { address, prefix }: Cidr): void {
   server.addresses = Object.assign([...server.addresses], { [network]: address });
   server.prefixes = Object.assign([...server.prefixes], { [network]: prefix });

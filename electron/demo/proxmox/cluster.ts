@@ -10,9 +10,11 @@ const FENCE_MS = 60_000;
 /** A timer keeps its report for the app. */
 const REPORT_MS = 15_000;
 
+const nameMembers = ({ members }: Partition): string => members.map(({ name }) => name).join();
+
 export class SimulatedCluster {
   readonly servers: readonly Server[];
-  readonly guests: readonly Guest[] = createGuests();
+  guests: readonly Guest[] = createGuests();
   nowMs: number;
   isDisarmed = false;
   hasRolledBack = false;
@@ -20,6 +22,8 @@ export class SimulatedCluster {
   partitions: readonly Partition[] = [];
   /** Counts the memberships. */
   ringSequence = 0;
+  /** The count at which each present partition has formed, by the names of its members. */
+  #rings = new Map<string, number>();
 
   constructor(nowMs: number) {
     this.servers = createServers(nowMs);
@@ -39,6 +43,10 @@ export class SimulatedCluster {
 
   partitionOf(server: Server): Partition | undefined {
     return this.partitions.find(({ members }) => members.includes(server));
+  }
+
+  ringSequenceOf(partition: Partition): number {
+    return this.#rings.get(nameMembers(partition)) ?? this.ringSequence;
   }
 
   isQuorate(server: Server): boolean {
@@ -125,11 +133,10 @@ export class SimulatedCluster {
   }
 
   #formMemberships(): void {
-    const describe = (): string =>
-      this.partitions.map(({ members }) => members.map(({ name }) => name).join()).join(' ');
-    const before = describe();
     this.partitions = listPartitions(this.servers);
-    if (describe() !== before) this.ringSequence += 4;
+    const names = this.partitions.map(nameMembers);
+    if (names.join(' ') !== [...this.#rings.keys()].join(' ')) this.ringSequence += 4;
+    this.#rings = new Map(names.map((own) => [own, this.#rings.get(own) ?? this.ringSequence]));
     const versionIn = (text: string | null): number => versionOf(text ?? '') ?? 0;
     for (const { isQuorate, members } of this.partitions) {
       const [newest = null] = members.map(({ sharedConf }) => sharedConf).sort((a, b) => versionIn(b) - versionIn(a));

@@ -17,7 +17,7 @@ function formatQuorum(cluster: SimulatedCluster, server: Server, partition: Part
   return `Quorum provider: corosync_votequorum
 Nodes: ${members.length}
 Node ID: ${nodeIdOf(server)}
-Ring ID: ${Math.min(...members.map(nodeIdOf)).toString(16)}.${cluster.ringSequence.toString(16)}
+Ring ID: ${Math.min(...members.map(nodeIdOf)).toString(16)}.${cluster.ringSequenceOf(partition).toString(16)}
 Quorate: ${isQuorate ? 'Yes' : 'No'}
 Expected votes: ${expectedVotes}
 Highest expected: ${expectedVotes}

@@ -198,6 +198,13 @@ const CHANGES: readonly Rule[] = [
     /node-maintenance (enable|disable) (\S+)/,
     ({ cluster }, action, name = '') => void (cluster.server(name).isInMaintenance = action === 'enable'),
   ],
+  [
+    /^mv \S+\/(\d+)\.conf \/etc\/pve\/nodes\/([^/]+)/m,
+    ({ cluster }, vmid, node = '') => {
+      for (const guest of cluster.guests)
+        if (guest.vmid === Number(vmid)) Object.assign(guest, { node, isStopped: !guest.isHa });
+    },
+  ],
   [/^pvecm add (\S+) --nodeid (\d+)/m, join],
   [/^(?:limited \d+ )?corosync-cfgtool -R/m, ({ cluster, server }) => cluster.reload(server)],
   [

@@ -271,6 +271,7 @@ const report = z
       .optional(),
     load: load.optional(),
     guests: guestCounts.optional(),
+    archivedGuests: z.array(z.object({ node: name, ids: z.array(name), removedMs: time })).optional(),
     guestsWaiting: sentence.nullable().optional(),
     watchdog,
     armedWatchdog: watchdog,

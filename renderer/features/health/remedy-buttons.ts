@@ -9,7 +9,7 @@ import { newLink } from '../addresses/choices.ts';
 import type { Attempt } from '../../../agent/core/guard/guard.ts';
 
 export type Effect =
-  | Action
+  | Exclude<Action, { kind: 'rejoin-node' }>
   | { readonly kind: 'repair'; readonly offer: Offer }
   | { readonly kind: 'rejoin'; readonly request: Offer['request'] }
   | { readonly kind: 'acknowledge'; readonly events: readonly Acknowledgement[] }
@@ -34,7 +34,7 @@ export function findAttempt({ id, members }: ClusterView, effect: Effect): Attem
   return effect.kind === 'add-qdevice' || effect.kind === 'recover-guests' ? { action: effect.kind, id } : null;
 }
 
-function offerAction(action: Action, { hosts }: PageState, cluster: ClusterView): RemedyButton | [] {
+function offerAction(action: Extract<Effect, Action>, { hosts }: PageState, cluster: ClusterView): RemedyButton | [] {
   const { capabilities, members } = cluster;
   const change = (text: string, isPossible = true): RemedyButton | [] =>
     isPossible ? { text, changes: true, does: action } : [];
@@ -74,6 +74,7 @@ function offerTask(task: ManualTask, { lab }: PageState, { members }: ClusterVie
   const machines = members.flatMap(({ hostId, name }) =>
     (lab?.nodes ?? []).flatMap((machine) => (machine.hostId === hostId ? { machine, name } : [])),
   );
+  if (task.kind === 'power-off') return [];
   if (task.kind === 'power-on')
     return machines
       .filter(({ machine, name }) => machine.state === 'stopped' && task.nodes.includes(name))
@@ -94,9 +95,11 @@ export function listRemedyButtons(state: PageState, cluster: ClusterView, found:
   const buttons: RemedyButton[] = [];
   if (offer !== null) buttons.push({ text: offer.text, changes: false, does: { kind: 'repair', offer } });
   if (task !== undefined) buttons.push(...offerTask(task, state, cluster));
-  if (action !== undefined) buttons.push(...[offerAction(action, state, cluster)].flat());
+  if (action !== undefined && action.kind !== 'rejoin-node')
+    buttons.push(...[offerAction(action, state, cluster)].flat());
   // A deletion is usually intended, so the planner undoes it only on request.
-  if (action?.kind === 'separate-node' && action.canRejoin && canRepair(state, cluster)) {
+  const canRejoin = action?.kind === 'rejoin-node' || (action?.kind === 'separate-node' && action.canRejoin);
+  if (canRejoin && canRepair(state, cluster)) {
     const request = { fixes: { [findingKey(found)]: true } };
     buttons.push({ text: `Add ${action.name} again…`, changes: false, does: { kind: 'rejoin', request } });
   }

@@ -209,7 +209,7 @@ describe('what is said of an adopted cluster', () => {
     };
     assert.equal(refusalWith(recorded('knet.cmap')), null);
     const refusal = refusalWith(recorded('knet.cmap').replace(/^quorum\.provider .*\n/m, ''));
-    assert.match(refusal ?? '', /db2 has reloaded a file without a quorum provider.*Repair/);
+    assert.match(refusal ?? '', /db2 has reloaded a file without a quorum provider.*repair/);
   });
   test('a host that is off and last ran Corosync 2 does not make a cluster read-only', () => {
     const old = facts('db2', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.6'") });

@@ -8,7 +8,6 @@ import {
   whyLinksRefused,
 } from '../../../electron/host/drivers/proxmox/join-rules.ts';
 import { findPvecmError } from '../../../electron/host/drivers/proxmox/pvecm-output.ts';
-import { describeGuestsLeft } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 import { reachResult } from '../../../electron/host/drivers/adopted/reach-members.ts';
 
 const nodes = [1, 2, 3].map((id) => {
@@ -78,13 +77,4 @@ describe('the members’ addresses, as a new host sees them', () => {
   });
   test('proxy ARP is no fault when the link test has passed', () =>
     assert.equal(reachResult('virt', all.replaceAll(/:0\d$/gm, ':99'), expected, true).state, 'pass'));
-});
-
-test('the plan of a removal names the guests that stay, and prints no command while the node is a member', () => {
-  const paths = ['nodes/pve3/qemu-server/100.conf', 'nodes/pve3/lxc/101.conf', 'nodes/pve1/lxc/102.conf'];
-  const contents = { isMounted: true, paths, texts: new Map() };
-  const words = describeGuestsLeft(contents, 'pve3').join();
-  assert.match(words, /guests 100 and 101 stays in \/etc\/pve\/nodes\/pve3/);
-  assert.doesNotMatch(words, /\b(mv|rm) /);
-  assert.deepEqual(describeGuestsLeft(contents, 'pve2'), []);
 });

@@ -111,6 +111,13 @@ test('what the plan removes or pauses is no loss', () => {
   }
 });
 
+test('a dead node that HA still lists as online is no loss when it is removed', () => {
+  const before = { ...cluster([1, 2]), ha: { maintenance: false, online: ['n1', 'n2', 'n3'] } };
+  const after = { ...before, ha: { maintenance: false, online: ['n1', 'n2'] } };
+  assert.deepEqual(lossesOf(before, after, { removedNodes: [3], removedNames: ['n3'] }), []);
+  assert.notDeepEqual(lossesOf(before, after), []);
+});
+
 test('a node that has left is one loss, and a silent node is not said to have left', () => {
   const left = { ...cluster([1, 2]), ha: cluster().ha };
   assert.deepEqual(lossesOf(cluster(), left), ['member:n3 | n3 has left the cluster.']);

@@ -34,7 +34,11 @@ test('a file promises the nodes, links and QDevice that it adds, and announces t
   const promises = (before: string, after: string, expected: object): void =>
     assert.deepEqual(derivePromises(before, after), { ...NO_PROMISES, ...expected });
   promises(conf(), withToken(5000), {});
-  promises(conf(), conf([1, 2, 4]), { addedNodes: [{ nodeId: 4, name: 'n4' }], removedNodes: [3] });
+  promises(conf(), conf([1, 2, 4]), {
+    addedNodes: [{ nodeId: 4, name: 'n4' }],
+    removedNodes: [3],
+    removedNames: ['n3'],
+  });
   promises(conf(), conf([1, 2, 3], [1]), { newLinks: [1], removedLinks: [0] });
   promises(conf(), conf().replace('10.0.0.2', '10.0.0.22'), { newLinks: [0] });
   promises(conf([1, 2]), withQDevice('lowest'), { qdevice: 'added' });

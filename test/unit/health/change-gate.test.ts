@@ -46,7 +46,7 @@ describe('a split brain', () => {
 
   test('refuses a plan, a start and the removal of either side', () => {
     const words =
-      /cannot be changed during a split brain: the partitions \(db2, db3\) and \(db1\).*start Repair from the Health panel/;
+      /cannot be changed during a split brain: the partitions \(db2, db3\) and \(db1\).*use the repair in the Health panel/;
     for (const scene of [{ stage: 'plan' }, {}, { leaving: [1] }] as const) assert.match(refusal(split, scene), words);
   });
 

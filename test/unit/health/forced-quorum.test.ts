@@ -133,3 +133,26 @@ test('Repair does not advise starting the missing nodes of a forced quorum', () 
     /^Leave n2 and n3 off until you have chosen the side to keep\. Then start the nodes one at a time/,
   );
 });
+
+test('once the data is protected, the advice leads to the other nodes, but only in that membership', () => {
+  const seeKept = (keptRing: (ring: string) => string, scene: Scene, off: string[] = []): ClusterState => {
+    const ring = see(scene).ringId ?? assert.fail();
+    return assess(
+      read((name) => ({ ...scene(name), ...(name === 'db1' && { 'kept-ring': keptRing(ring) }) })),
+      off,
+    );
+  };
+  const off = seeKept(String, forcedOnDb1, ['db2', 'db3']);
+  const { action, task, text } = off.health.causes.find(({ fault }) => fault === 'node-absent')?.remedy ?? {};
+  assert.match(text ?? '', /^The data of db1 is protected\. Start the nodes one at a time/);
+  assert.deepEqual([task, action?.kind], [{ kind: 'power-on', nodes: ['db2', 'db3'] }, 'remove-nodes']);
+  assert.deepEqual(seeKept(String, forcedOnDb1, ['db3']).facts.contest?.waiting, {
+    held: [],
+    stopped: ['db2'],
+    unreachable: ['db3'],
+  });
+
+  assertProtectsFirst(seeKept((ring) => `${ring}0`, forcedOnDb1, ['db2', 'db3']));
+  const cutOff: Scene = (name) => ({ quorum: partition([NAMES.indexOf(name) + 1], name === 'db1' ? 1 : 3) });
+  assertProtectsFirst(seeKept(String, cutOff, ['db3']));
+});

@@ -275,7 +275,7 @@ test('of a guest that runs twice, the copy without the configuration stops, unle
 test('a node that was deleted while running can be separated, and added again while the cluster has its directory', () => {
   const removed = removeNode(conf, 3);
   const text = setConfigVersion(removed.ok ? removed.value : assert.fail(), 99);
-  const seeDeleted = (all: Answers): Finding => {
+  const seeDeleted = (all: Answers, own: Answers = {}): Finding => {
     const rest = (name: string): Answers => ({
       conf: text,
       'tree-conf': text,
@@ -283,7 +283,7 @@ test('a node that was deleted while running can be separated, and added again wh
       quorum: partition([1, 2], 2, NAMES.indexOf(name) + 1),
     });
     return find(
-      see((name) => ({ ...all, ...(name === 'db3' ? { ...STOPPED, running: 'pmxcfs' } : rest(name)) })),
+      see((name) => ({ ...all, ...(name === 'db3' ? { ...STOPPED, running: 'pmxcfs', ...own } : rest(name)) })),
       'node-deleted',
     );
   };
@@ -291,4 +291,8 @@ test('a node that was deleted while running can be separated, and added again wh
   assert.deepEqual(seeDeleted({}).remedy?.action, { ...action, canRejoin: true });
   const cleanedUp = seeDeleted({ 'ha-files': haFiles().replace(/.*db3.*/, '') });
   assert.deepEqual(cleanedUp.remedy?.action, { ...action, canRejoin: false });
+  const ownedBy = (node: string): Answers => ({ 'guest-owners': `"200": { "node": "${node}", "type": "lxc" }` });
+  const { remedy } = seeDeleted(ownedBy('db1'), ownedBy('db3'));
+  assert.deepEqual([remedy?.action?.kind, remedy?.task?.kind], ['rejoin-node', 'power-off']);
+  assert.equal(seeDeleted(ownedBy('db3'), ownedBy('db3')).remedy?.action?.kind, 'separate-node');
 });

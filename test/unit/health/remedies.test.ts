@@ -174,16 +174,16 @@ test('a typo on disk is reported with its line, and nothing advises loading it',
       findings.filter(({ id }) => /stale|drift/.test(id)),
       [],
     );
-    assert.match(findAdvice(type, 'a typo on disk', 'invalid-conf'), /Do not restart.*Repair from the Health panel/);
+    assert.match(findAdvice(type, 'a typo on disk', 'invalid-conf'), /Do not restart.*repair in the Health panel/);
   }
   assert.match(findAdvice('proxmox', 'a typo on disk', 'invalid-conf'), /correct \/etc\/pve\/corosync.conf.*raise/);
 });
 
 test('a start of Corosync is advised only where its file can work', () => {
   for (const type of ALL_TYPES) {
-    assert.match(findAdvice(type, 'stopped', 'stopped'), /Repair from the Health panel.*systemctl start corosync/);
+    assert.match(findAdvice(type, 'stopped', 'stopped'), /repair in the Health panel.*systemctl start corosync/);
     for (const state of ['down after a typo', 'down after a wrong value'] as const) {
-      assert.match(findAdvice(type, state, 'stopped'), /Repair from the Health panel/);
+      assert.match(findAdvice(type, state, 'stopped'), /repair in the Health panel/);
       assert.doesNotMatch(findAdvice(type, state, 'stopped'), /systemctl start/);
     }
   }
@@ -224,7 +224,7 @@ test('a changed address leads to the repair, and not to a start of the node', ()
   assert.match(findAdvice('pcs', 'a changed address', 'address'), /needs the new address.*restart Corosync on all/);
   assert.match(
     listRefusals('proxmox', MOVED, [1, 2]).join(),
-    /address of an offline node \(db3\).*Repair from the Health panel/,
+    /address of an offline node \(db3\).*repair in the Health panel/,
   );
   const stranded = findAll('proxmox', STATES['a changed address, corrected on the others']).find(
     ({ id }) => id === 'stranded',
@@ -248,15 +248,15 @@ test('a stopped node is told to start Pacemaker too, where the others run it', (
 test('lost quorum leads to the repair, and names the native command with its condition', () => {
   assert.match(
     NO_QUORUM_FOR_TREE,
-    /Repair from the Health panel.*If you are sure that they are powered off, you can restore quorum with "pvecm expected/,
+    /repair in the Health panel.*If you are sure that they are powered off, you can restore quorum with "pvecm expected/,
   );
   assert.match(
     findAdvice('pcs', 'stopped', 'no-quorum'),
     /if you are sure that .* powered off.*"corosync-quorumtool -e/i,
   );
   assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /^Do not force quorum.* Restore the connection/);
-  assert.match(listRefusals('pcs', MOVED, [1]).join(), /Repair from the Health panel.*"corosync-quorumtool -e/);
-  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Start Repair from/);
+  assert.match(listRefusals('pcs', MOVED, [1]).join(), /repair in the Health panel.*"corosync-quorumtool -e/);
+  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Use the repair in/);
 });
 
 test('the rest of a QDevice is reported with its certificates, and not for the package alone', () => {

@@ -104,7 +104,7 @@ describe('the commands', () => {
       const text = json?.remedy?.text.toLowerCase() ?? '';
       for (const part of [remedy?.text, remedy?.doNot, remedy?.byHand, ...(remedy?.commands ?? [])])
         assert.ok(text.includes(withoutFullStop(part ?? '').toLowerCase()), part);
-      if (remedy !== null && fix === 'repair') assert.match(text, /start repair from the health panel/);
+      if (remedy !== null && fix === 'repair') assert.match(text, /use the repair in the health panel/);
     }
     for (const { remedy } of printed.flatMap(([, json]) => (json ? withEffects(json) : [])))
       if (remedy?.doNot !== undefined) assert.ok(remedy.text.includes(remedy.doNot));
@@ -124,7 +124,7 @@ describe('the commands', () => {
         'Error: Corosync is not running on n1.',
         '  corosync on n1: parser error',
         '  Caution: Do not reboot.',
-        '  Fix: Start Repair from the Health panel of the app.',
+        '  Fix: Use the repair in the Health panel of the app.',
         '  By hand: Correct the file.',
       ],
     );

@@ -9,7 +9,7 @@ import type { Proposal, RefusalRule } from './refusal.ts';
 const cannotReturn = (names: string, count: number): string =>
   `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's.`;
 
-const WAYS_BACK = `If a node is powered off, follow its finding under Health, or remove it from the cluster. If a node is running but cannot join, start Repair from the Health panel of the app.`;
+const WAYS_BACK = `If a node is powered off, follow its finding under Health, or remove it from the cluster. If a node is running but cannot join, use the repair in the Health panel of the app.`;
 
 export const couldNotReturn = (names: string, count: number): string => `${cannotReturn(names, count)} ${WAYS_BACK}`;
 

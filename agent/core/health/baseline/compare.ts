@@ -78,6 +78,11 @@ export const describeLosses = (losses: readonly Loss[]): string => losses.map(({
 const staying = ({ nodes }: ClusterSnapshot, { removedNodes }: Promises): NodeSnapshot[] =>
   nodes.filter(({ nodeId }) => !removedNodes.includes(nodeId));
 
+const nameRemoved = ({ removedNames, removedNodes }: Promises, nameOf: Compared['nameOf']): string[] => [
+  ...removedNames,
+  ...removedNodes.map(nameOf),
+];
+
 const loss = (key: string, text: string, canOverride = true): Loss => ({ key, text, canOverride });
 
 /** One loss for all these nodes; none without a node. */
@@ -279,7 +284,7 @@ const checkHa: Check = ({ baseline, nameOf, now, promises }) => {
   const row = { label: 'HA', before: describe(baseline.ha), after: describe(now.ha) };
   if (now.ha === null) return { ...row, losses: [loss('ha', 'The HA manager is not responding.')] };
   const { maintenance, online } = now.ha;
-  const removed = promises.removedNodes.map(nameOf);
+  const removed = nameRemoved(promises, nameOf);
   const offline = baseline.ha.online.filter((name) => !online.includes(name) && !removed.includes(name));
   const isLeftPaused = maintenance && !baseline.ha.maintenance && !promises.pausesHa;
   return {
@@ -305,7 +310,7 @@ const checkWorkloads: Check = ({ baseline, nameOf, now, promises }) => {
     losses:
       now.workloads === null
         ? [loss('workloads', `The state of the ${label.toLowerCase()} is unknown.`)]
-        : findStopped(baseline.workloads, now.workloads, promises.removedNodes.map(nameOf)).map(({ item, nodes }) =>
+        : findStopped(baseline.workloads, now.workloads, nameRemoved(promises, nameOf)).map(({ item, nodes }) =>
             loss(
               keyOfWorkload(item),
               item.kind === 'guest'

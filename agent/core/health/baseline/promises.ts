@@ -4,6 +4,8 @@ import { cmapOf, linksOf, model, parse } from '../../conf/index.ts';
 export interface Promises {
   readonly addedNodes: readonly { readonly nodeId: number; readonly name: string }[];
   readonly removedNodes: readonly number[];
+  /** The names of these nodes. No snapshot has the name of one that was offline before the change. */
+  readonly removedNames: readonly string[];
   /** Links that are new or have other addresses. They must connect every pair of members. */
   readonly newLinks: readonly number[];
   readonly removedLinks: readonly number[];
@@ -16,6 +18,7 @@ export interface Promises {
 export const NO_PROMISES: Promises = {
   addedNodes: [],
   removedNodes: [],
+  removedNames: [],
   newLinks: [],
   removedLinks: [],
   qdevice: null,
@@ -41,6 +44,7 @@ export function derivePromises(before: string, after: string, pausesHa = false):
       nodeId === null || oldNodes.has(nodeId) ? [] : { nodeId, name: name ?? `node ${nodeId}` },
     ),
     removedNodes: old.nodelist.flatMap(({ nodeId }) => (nodeId === null || nextIds.has(nodeId) ? [] : nodeId)),
+    removedNames: old.nodelist.flatMap(({ name, nodeId }) => (name === null || nextIds.has(nodeId) ? [] : name)),
     newLinks: [...new Set(newLinks)],
     removedLinks: linksOf(before).filter((link) => !nextLinks.includes(link)),
     qdevice: hadDevice === hasDevice ? null : hasDevice ? 'added' : 'removed',

@@ -8,7 +8,7 @@ import { NODE_STATES } from '../cluster/node-state.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { describeDeadPorts, findCuttingPorts } from '../faults/dead-ports.ts';
-import { askForNetwork, type Evidence, type Finding } from '../finding.ts';
+import { askForNetwork, type Evidence, type Finding, type Remedy } from '../finding.ts';
 import { explainSplit } from '../link-causes/explain-link.ts';
 import { answerFor, type Probe } from './answers.ts';
 
@@ -79,6 +79,16 @@ function explainCut(facts: Facts, names: readonly string[]): Partial<Occurrence>
   return { fix: 'diagnosis', remedy, ...diagnosis };
 }
 
+const isDead = (node: NodeFacts): boolean =>
+  node.isOn !== true && node.isOff !== true && !isPlanned(node) && node.status.state !== 'unknown';
+
+/** An absent node that stays in the cluster would miss the new corosync.conf, so it must return before a removal. */
+function offerRemoval({ cluster }: Facts): Pick<Remedy, 'action'> {
+  const absent = cluster.nodes.filter(({ state }) => state === 'absent');
+  if (!cluster.quorum.quorate || !absent.every(isDead)) return {};
+  return { action: { kind: 'remove-nodes', nodes: absent.map(({ name, nodeId }) => ({ name, nodeId })) } };
+}
+
 function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence> {
   if (group[0]?.status.state === 'cut-off') return explainCut(facts, namesOf(group));
   const hosts = group.length === 1 ? 'the host is' : 'the hosts are';
@@ -86,12 +96,14 @@ function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence
   const text = group.every(({ isOn }) => isOn)
     ? `Check ${logs} for the reason, and then start the cluster services there.`
     : `Check that ${hosts} powered on, and check ${logs}.`;
-  const off = group.filter((node) => node.isOn !== true && !isPlanned(node) && node.status.state !== 'unknown');
-  const ofOff = {
-    task: { kind: 'power-on', nodes: namesOf(off) },
-    action: { kind: 'remove-nodes', nodes: off.map(({ name, nodeId }) => ({ name, nodeId })) },
-  } as const;
-  return { remedy: { text, ...(off.length > 0 && ofOff), ...(isAgentCluster(facts) && { command: 'pvecm explain' }) } };
+  const off = group.filter(isDead);
+  return {
+    remedy: {
+      text,
+      ...(off.length > 0 && { task: { kind: 'power-on', nodes: namesOf(off) }, ...offerRemoval(facts) }),
+      ...(isAgentCluster(facts) && { command: 'pvecm explain' }),
+    },
+  };
 }
 
 /** All nodes in `group` have the same state. */

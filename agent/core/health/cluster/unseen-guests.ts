@@ -13,13 +13,13 @@ interface GuestDirectory {
   readonly ids: readonly string[];
 }
 
-/** HA answers for its own guests, wherever they are. */
-function listDirectories(facts: Pick<Facts, 'nodes'>): GuestDirectory[] {
+/** HA answers for its own guests, wherever they are, unless their requested state is one of `unmanaged`. */
+function listDirectories(facts: Pick<Facts, 'nodes'>, unmanaged: readonly string[] = ['ignored']): GuestDirectory[] {
   const members = listLiveNodes(facts).filter(({ state }) => state === 'member');
   const counts = members.map(({ observation }) => valueOf(observation.agent)?.guestCounts).find(Boolean) ?? [];
   const requested = members.map((node) => haOf(node)?.requested).find(Boolean) ?? {};
-  const owners = Object.entries(findCurrentOwners(facts) ?? {}).filter(
-    ([id]) => (requested[id] ?? 'ignored') === 'ignored',
+  const owners = Object.entries(findCurrentOwners(facts) ?? {}).filter(([id]) =>
+    unmanaged.includes(requested[id] ?? 'ignored'),
   );
   return [
     ...counts.flatMap(({ guests, node }) => (guests > 0 ? { node, ids: [] } : [])),
@@ -43,5 +43,6 @@ export function listOrphanedDirectories(facts: Pick<Facts, 'nodes' | 'unlisted'>
     ...facts.nodes.map(({ name }) => name),
     ...hosts.flatMap((host) => [hostnameOf(host), valueOf(host.pmxcfsView)?.nodeName ?? '']),
   ].map(shortName);
-  return listDirectories(facts).filter(({ node }) => !names.includes(shortName(node)));
+  // HA does not recover a disabled guest.
+  return listDirectories(facts, ['ignored', 'disabled']).filter(({ node }) => !names.includes(shortName(node)));
 }

@@ -84,7 +84,10 @@ function describeLostContact({ nodes }: Facts): Occurrence {
     };
   return {
     message: 'SSH is not responding on any node.',
-    remedy: 'Check that the nodes are powered on, and that this computer can reach their network.',
+    remedy: {
+      text: 'Check that the nodes are powered on, and that this computer can reach their network.',
+      task: { kind: 'power-on', nodes: nodes.map(({ name }) => name) },
+    },
   };
 }
 

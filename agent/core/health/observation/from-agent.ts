@@ -32,6 +32,7 @@ export interface AgentReport {
   readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
   readonly load?: MachineLoad;
   readonly guests?: NonNullable<AgentFacts['guestCounts']>;
+  readonly archivedGuests?: AgentFacts['archivedGuests'];
   readonly setAside?: AgentFacts['setAside'];
   readonly acknowledged?: AgentFacts['acknowledged'];
   readonly standby?: readonly NodeStandby[];
@@ -75,6 +76,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     ...(report.joining !== undefined && { joining: report.joining }),
     ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),
     guestCounts: report.guests ?? null,
+    ...(report.archivedGuests !== undefined && { archivedGuests: report.archivedGuests }),
     ...(report.setAside !== undefined && { setAside: report.setAside }),
     ...(report.acknowledged !== undefined && { acknowledged: report.acknowledged }),
   };

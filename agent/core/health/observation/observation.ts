@@ -181,6 +181,14 @@ export interface RejectedConf {
   readonly sinceMs: number;
 }
 
+/** The guests of a node that our agent has removed while it was offline. */
+export interface ArchivedGuests {
+  readonly node: string;
+  /** `vm:100` or `ct:101`. */
+  readonly ids: readonly string[];
+  readonly removedMs: number;
+}
+
 export interface AgentFacts {
   /** Set when the agent is of another release than the observer. */
   readonly otherVersion?: Omit<OtherAgent, 'name'>;
@@ -209,6 +217,7 @@ export interface AgentFacts {
   readonly joining?: readonly number[];
   /** The number of guests of each node that has some; null when it is unknown. */
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
+  readonly archivedGuests?: readonly ArchivedGuests[];
   /** The merges whose discarded changes are not dismissed. Missing when that is unknown. */
   readonly setAside?: readonly SetAsideSummary[] | undefined;
   /** The acknowledged events that are stored in /etc/pve. */

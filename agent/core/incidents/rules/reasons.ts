@@ -93,7 +93,7 @@ const OF_NEW_BUILD =
 
 function startRemedy(daemon: string, toolError: string): string {
   if (toolError.includes('not assigned to this host'))
-    return 'Give the node its former address back, or start Repair from the Health panel of the app to put the new address into corosync.conf on all nodes.';
+    return 'Give the node its former address back, or use the repair in the Health panel of the app to put the new address into corosync.conf on all nodes.';
   if (toolError === DAMAGED_DATABASE)
     return 'Check the disk. Then run "pmxcfs restore --from-cluster" on that node. If no node has a good database, choose a backup with "pmxcfs restore --list".';
   if (/IP address|node name/.test(toolError))

@@ -112,7 +112,7 @@ export const DECISIVE_TRIGGERS = {
     ['bad-config'],
     0,
     (why) => `Corosync refused to reload corosync.conf (${why}), and kept running with its former settings`,
-    'Correct the file before Corosync restarts, because it may not start with it. Start Repair from the Health panel of the app if the file is still invalid.',
+    'Correct the file before Corosync restarts, because it may not start with it. Use the repair in the Health panel of the app if the file is still invalid.',
   ),
   'address-not-reloaded': known(
     'nothing',
@@ -121,7 +121,7 @@ export const DECISIVE_TRIGGERS = {
     0,
     (link) =>
       `a reload did not change an address of link ${link}, so corosync.conf differs from the running configuration`,
-    'Corosync cannot change the address of a link while it runs, and the next restart uses the file. Start Repair from the Health panel of the app to undo the edit or to complete it.',
+    'Corosync cannot change the address of a link while it runs, and the next restart uses the file. Use the repair in the Health panel of the app to undo the edit or to complete it.',
   ),
   'fence-device': known(
     'nothing',

@@ -11,7 +11,7 @@ import { clusterTextOf, diskTextOf } from '../../read-host/host-reading.ts';
 import { inspectOnce } from '../../read-host/host-watcher.ts';
 import { nextVersionOf } from '../adopted/plan.ts';
 import { checkWatchdogs, whyNotWhileArmed } from '../adopted/self-fencing.ts';
-import { digestOf, surveyCluster, whyNotChanged, type Survey } from '../adopted/survey.ts';
+import { digestOf, surveyMembers, whyNotChanged, type Survey } from '../adopted/survey.ts';
 import { sameSettings } from '../adopted/trial/file-state.ts';
 import { takeSnapshot, type Depth } from '../adopted/trial/health.ts';
 import { graceS } from '../adopted/trial/timer-settings.ts';
@@ -71,7 +71,7 @@ async function checkHa(survey: Survey, isArmed: boolean, { files, spare }: Addre
 }
 
 export const openAdoptedCluster: OpenAddressCluster = async ({ fleet, history }, clusterId) => {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { manager, nodes, present, running, view } = survey;
   const refusal = view.apply !== null || view.firewallChange ? ANOTHER_TRIAL_IS_OPEN : whyNotChanged(survey);
   if (refusal !== null) throw new Error(refusal);

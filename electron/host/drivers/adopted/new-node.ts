@@ -29,7 +29,7 @@ import {
 } from './new-node-addresses.ts';
 import { checkJoinNetwork } from './reach-members.ts';
 import { checkRemoteNode } from './remote-node-check.ts';
-import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
+import { surveyMembers, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
 export interface NewNode {
@@ -68,7 +68,7 @@ export async function describeNewNodes(
   { chosen: requested = {}, reusesIds = false, whyNotNow = () => null }: Options = {},
 ): Promise<NewNodes> {
   if (links.length === 0) throw new Error('Select at least one host to join.');
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { nodelist } = model(parse(survey.present));
   const ids = assignNodeIds(nodelist, links.length, reusesIds);
   const hosts = await Promise.all(links.map((link, index) => inspectHost(link, ids[index] ?? 0)));

@@ -13,7 +13,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { noSuchNode, type Features } from '../driver.ts';
 import { startProcedure } from './membership/operations.ts';
 import { failOn, type PreparedProcedure } from './membership/procedure.ts';
-import { absentOf, surveyCluster, unconnectedOf, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
+import { absentOf, surveyMembers, unconnectedOf, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
 import type { TrialHost } from './trial/trial-host.ts';
 
 const SEARCH_MS = 90_000;
@@ -103,7 +103,7 @@ export function describeOtherUses({ from, to }: Rename, places: readonly string[
 
 export function renameWith(plan: PlanRename): Features['rename'] {
   const prepare = async (fleet: Fleet, clusterId: string, nodeId: number, to: string): Promise<PreparedProcedure> => {
-    const survey = await surveyCluster(fleet, clusterId);
+    const survey = await surveyMembers(fleet, clusterId);
     const node = survey.nodes.find((candidate) => candidate.nodeId === nodeId);
     if (node !== undefined) return plan(survey, node, to);
     const member = survey.view.members.find((candidate) => candidate.nodeId === nodeId);

@@ -108,6 +108,13 @@ export async function surveyCluster(fleet: Fleet, clusterId: string, drafts: rea
   };
 }
 
+/** The same without the hosts that the cluster has removed. They keep their old corosync.conf, and take part in no new change. */
+export async function surveyMembers(fleet: Fleet, clusterId: string): Promise<Survey> {
+  const survey = await surveyCluster(fleet, clusterId);
+  const removed = new Set(fleet.hosts().flatMap(({ id, leftCluster }) => (leftCluster ? id : [])));
+  return { ...survey, nodes: survey.nodes.filter(({ link }) => !removed.has(link.id)) };
+}
+
 /** A node that is stopped has its file to tell of, and nothing of the ring. */
 const knows = ({ facts }: SurveyedNode): number =>
   isQuorateHost(facts.observation) ? 2 : runsCorosync(facts.observation) ? 1 : 0;

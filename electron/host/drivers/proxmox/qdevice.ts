@@ -13,7 +13,7 @@ import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { QDevicePlanners } from '../adopted/membership/operations.ts';
 import { prepareProcedure, type PreparedProcedure } from '../adopted/membership/procedure.ts';
 import { compareTolerance } from '../adopted/membership/tolerance.ts';
-import { absentOf, surveyCluster, whyNotChanged, type Survey } from '../adopted/survey.ts';
+import { absentOf, surveyMembers, whyNotChanged, type Survey } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
 import { checkAllListed, checkOnline, describeLostComments, failIf, refuse } from './checks.ts';
 import { askQnetd, findHostsWithCertificates, findTrustedNode, resolveOn, tryMemberLogins } from './qdevice-facts.ts';
@@ -53,7 +53,7 @@ function whyNotServer({ nodes, present }: Survey, server: RemoteHost, address: s
 async function planAddition(fleet: Fleet, clusterId: string, server: RemoteHost): Promise<PreparedProcedure> {
   if (server.ssh === null) throw new Error(notConnected(server.entry.name));
   const host = new TrialHost(server.entry.name, 0, server.ssh);
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { present, status } = survey;
   const nodes = listMembers(survey);
   const [first] = nodes;
@@ -105,7 +105,7 @@ async function planAddition(fleet: Fleet, clusterId: string, server: RemoteHost)
 }
 
 async function planRemoval(fleet: Fleet, clusterId: string): Promise<PreparedProcedure> {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { present } = survey;
   const nodes = listMembers(survey);
   const [runner] = nodes;

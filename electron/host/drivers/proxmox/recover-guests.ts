@@ -20,6 +20,7 @@ import {
   type PreparedProcedure,
 } from '../adopted/membership/procedure.ts';
 import { inspectNodes, NO_QUORUM_FOR_TREE, surveyCluster } from '../adopted/survey.ts';
+import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { failed, SEEN, untilSeen, working, type Progress } from '../adopted/until-seen.ts';
 import { pingNodes } from './ping-nodes.ts';
 
@@ -69,8 +70,6 @@ async function planRecovery(fleet: Fleet, clusterId: string, nodeId: number, nam
   )
     throw new Error('HA is disarmed and recovers no guest. Arm it on the High availability page first.');
 
-  const file = quote(`/etc/pve/nodes/${name}/lrm_status`);
-  const command = `sed 's/"mode" *: *"[a-z]*"/"mode":"active"/' ${file} > ${file}.new && mv ${file}.new ${file}`;
   const links = members.map(({ link }) => link);
   const wait: HostStep = {
     id: 'recovery',
@@ -87,8 +86,13 @@ async function planRecovery(fleet: Fleet, clusterId: string, nodeId: number, nam
         return progress;
       }),
   };
-  const release = commandStep(member.host, { id: 'unfreeze', title: `Tell HA that ${name} can be fenced`, command });
-  return prepareProcedure({ tool: 'pvecm', steps: [{ ...release, commits: true }, wait] });
+  return prepareProcedure({ tool: 'pvecm', steps: [{ ...unfreezeStep(member.host, name), commits: true }, wait] });
+}
+
+export function unfreezeStep(host: TrialHost, name: string): HostStep {
+  const file = quote(`/etc/pve/nodes/${name}/lrm_status`);
+  const command = `sed 's/"mode" *: *"[a-z]*"/"mode":"active"/' ${file} > ${file}.new && mv ${file}.new ${file}`;
+  return commandStep(host, { id: `unfreeze-${name}`, title: `Tell HA that ${name} can be fenced`, command });
 }
 
 /** A guest that should be stopped is recovered when it has reached that state, on whichever node. */

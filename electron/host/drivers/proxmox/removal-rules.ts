@@ -2,11 +2,12 @@
 import { model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
+import { forecastVotes } from '../../../../agent/core/conf/voting.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
-import { isMajority } from '../../../../agent/core/quorum/majority.ts';
+import { ADOPTED_READER } from '../adopted/membership/tolerance.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../adopted/survey.ts';
 import { nodesNamedIn } from './former-nodes.ts';
-import { hasFolder, listGuests, type PveContents } from './pve-contents.ts';
+import { hasFolder, type PveContents } from './pve-contents.ts';
 
 type Cluster = Pick<Survey, 'present' | 'status'>;
 type Votes = { readonly present: string; readonly status: Pick<Survey['status'], 'members' | 'quorum'> };
@@ -37,7 +38,7 @@ export function whyNotRemoved(
   if (others.length === 0) return null;
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
-    ? 'Some nodes are still running: first start Repair from the Health panel to bring them back into the cluster.'
+    ? 'Some nodes are still running: bring them back into the cluster first, as the Health panel advises.'
     : `When the nodes that you want to keep are online, remove the others together. ${SEE_HEALTH}`;
   return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }
@@ -58,18 +59,12 @@ export function planDeletions(
   { present, status }: Votes,
   nodeIds: readonly number[],
 ): { deletions: Deletion[]; after: string } {
-  const nodeVotes = status.members.reduce((sum, { state, votes }) => sum + (state === 'member' ? votes : 0), 0);
-  const hasDeviceVote = status.quorum.totalVotes > nodeVotes;
+  const offline = status.members.flatMap(({ nodeId, state }) => (state === 'absent' ? nodeId : []));
+  const hasDeviceVote = status.quorum.totalVotes > forecastVotes(present, offline, ADOPTED_READER, false).present;
   let after = present;
   const deletions = nodeIds.map((nodeId, index) => {
-    const { nodelist, quorum } = model(parse(after));
-    const deviceVotes = quorum.device?.votes ?? 0;
-    const votes = nodeVotes + (hasDeviceVote ? deviceVotes : 0);
-    const expected = Math.max(
-      quorum.expectedVotes ?? 0,
-      deviceVotes + nodelist.reduce((sum, node) => sum + node.votes, 0),
-    );
-    const isQuorate = index === 0 ? status.quorum.quorate : isMajority(votes, expected);
+    const { needed, present: votes } = forecastVotes(after, offline, ADOPTED_READER, hasDeviceVote);
+    const isQuorate = index === 0 ? status.quorum.quorate : votes >= needed;
     const removed = removeNode(after, nodeId);
     if (!removed.ok) throw new Error(`corosync.conf cannot be changed: ${removed.error}.`);
     after = removed.value;
@@ -95,21 +90,12 @@ export function whyQuorumIsLost({ after, deletions }: ReturnType<typeof planDele
 
 /** pvecm leaves expected_votes as it is (delnode in PVE/API2/ClusterConfig.pm). */
 export function describeStaleVotes(after: string): string[] {
-  const { nodelist, quorum } = model(parse(after));
-  const votes = nodelist.reduce((sum, node) => sum + node.votes, quorum.device?.votes ?? 0);
-  return (quorum.expectedVotes ?? 0) <= votes
+  const { expectedVotes } = model(parse(after)).quorum;
+  return (expectedVotes ?? 0) <= forecastVotes(after, [], ADOPTED_READER).present
     ? []
     : [
-        `corosync.conf keeps "expected_votes: ${quorum.expectedVotes}", so the cluster will still expect the removed votes. Remove that line afterwards.`,
+        `corosync.conf keeps "expected_votes: ${expectedVotes}", so the cluster will still expect the removed votes. Remove that line afterwards.`,
       ];
-}
-
-export function describeGuestsLeft(contents: PveContents, name: string): string[] {
-  const guests = listGuests(contents, name).map(String);
-  if (guests.length === 0) return [];
-  return [
-    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, the Topology page shows which guests can be moved to another node and how to move them.`,
-  ];
 }
 
 /** "pvecm delnode" changes corosync.conf and nothing else. */

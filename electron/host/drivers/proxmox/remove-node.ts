@@ -10,7 +10,7 @@ import type { PlanRemoval } from '../adopted/membership/operations.ts';
 import { commandStep, prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
 import { describeRemoval, findLeaving } from '../adopted/membership/removal-plan.ts';
 import { compareTolerance } from '../adopted/membership/tolerance.ts';
-import { NO_QUORUM_FOR_TREE, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../adopted/survey.ts';
+import { NO_QUORUM_FOR_TREE, surveyMembers, whyNotChanged, type Survey, type SurveyedNode } from '../adopted/survey.ts';
 import { describeLostComments, failIf, passOrFail } from './checks.ts';
 import { leftoverWords } from './clean-up.ts';
 import { planDisarm } from './disarm.ts';
@@ -18,8 +18,8 @@ import { pingNodes } from './ping-nodes.ts';
 import { listGuests, readHostState } from './pve-contents.ts';
 import { deleteNode, deleteNodeCommand, waitForWritable } from './pvecm-steps.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
+import { planGuests } from './removal-guests.ts';
 import {
-  describeGuestsLeft,
   describeLeftBehind,
   describeStaleVotes,
   planDeletions,
@@ -45,8 +45,8 @@ function releaseLockStep({ host }: SurveyedNode, name: string): HostStep {
   return { ...step, ignoresCancel: true, run: (context) => waitForWritable(host).then(() => step.run(context)) };
 }
 
-/** `disarming` needs quorum, so it comes directly before the first deletion. */
-function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions, disarming: HostStep[]): HostStep[] {
+/** The steps of `ofHa` need quorum, so they come directly before the first deletion. */
+function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions, ofHa: HostStep[]): HostStep[] {
   return deletions.flatMap(({ expectedVotes, hasStaleLock, name }, index) => {
     const removed = deletions.slice(0, index).map((deletion) => deletion.name);
     const state = [
@@ -68,7 +68,7 @@ function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions
           throw new Error([`Removing ${name} failed: ${fullSentence(error)}`, ...state].join(' '), { cause: error });
         }),
     };
-    const preparation = (index === 0 ? disarming : []).map((step): HostStep => ({
+    const preparation = (index === 0 ? ofHa : []).map((step): HostStep => ({
       ...step,
       ignoresCancel: expectedVotes !== null,
       run: (context) => waitForWritable(member.host).then(() => step.run(context)),
@@ -96,7 +96,7 @@ const afterDeletions = (step: HostStep): HostStep => ({
 });
 
 export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) => {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { nodes, present, status } = survey;
   const nodeIds = findLeaving(survey, wanted).map(({ nodeId }) => nodeId);
   const { after: withoutNodes, deletions } = planDeletions(survey, nodeIds);
@@ -122,6 +122,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     checkAddresses(survey, member, nodeIds),
   ]);
   const disarm = planDisarm(survey, whyQuorumIsLost({ after: withoutNodes, deletions }));
+  const guests = planGuests(fleet, survey, findLeaving(survey, wanted));
   const { after } = qdevice;
   const listLeftovers: HostStep = {
     id: 'left',
@@ -136,7 +137,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
   const procedure = prepareProcedure({
     tool: 'pvecm',
     checks: [...checks, ...pingChecks, ...disarm.checks, ...qdevice.checks],
-    confirmations: qdevice.confirmations,
+    confirmations: [...guests.confirmations, ...qdevice.confirmations],
     losses: [
       ...names.flatMap((name) => describeLeftBehind(contents, name)),
       ...describeLostComments(present),
@@ -147,7 +148,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     steps: [
       backupStep(member.host, 'before-removal', [TREE_CONF]),
       ...qdevice.prepare,
-      ...planSteps(survey, member, deletions, disarm.steps),
+      ...planSteps(survey, member, deletions, [...guests.steps, ...disarm.steps]),
       // "pvecm qdevice remove" refuses while a listed node is offline.
       ...qdevice.remove.map(afterDeletions),
       ...qdevice.setUp,
@@ -161,11 +162,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     guests: names.flatMap((name) => listGuests(contents, name)),
     regainsQuorum,
     mayGoOnElsewhere: regainsQuorum && mayGoOnElsewhere(status),
-    warnings: [
-      ...describeStaleVotes(after),
-      ...names.flatMap((name) => describeGuestsLeft(contents, name)),
-      ...(regainsQuorum ? [splitBrain] : []),
-    ],
+    warnings: [...describeStaleVotes(after), ...guests.warnings, ...(regainsQuorum ? [splitBrain] : [])],
   };
   return { ...procedure, removal };
 };

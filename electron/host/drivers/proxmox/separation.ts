@@ -212,8 +212,8 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   });
 }
 
-export const proxmoxSeparation: Features['separation'] = {
-  planSeparation: async ({ fleet }, clusterId, nodeId) => (await planSeparation(fleet, clusterId, nodeId)).plan,
+export const separateWith = (plan: typeof planSeparation): Features['separation'] => ({
+  planSeparation: async ({ fleet }, clusterId, nodeId) => (await plan(fleet, clusterId, nodeId)).plan,
   separateNode(context, clusterId, nodeId, answers) {
     const { fleet } = context;
     const { members, name: cluster } = fleet.cluster(clusterId);
@@ -228,6 +228,8 @@ export const proxmoxSeparation: Features['separation'] = {
       clusterId,
       hostIds: hostId === undefined || hostId === null ? [] : [hostId],
     } as const;
-    return startProcedure(context, operation, () => planSeparation(fleet, clusterId, nodeId), answers);
+    return startProcedure(context, operation, () => plan(fleet, clusterId, nodeId), answers);
   },
-};
+});
+
+export const proxmoxSeparation = separateWith(planSeparation);

@@ -1,12 +1,13 @@
 /** The changes of membership in the Proxmox VE demo. They follow the rules of the real ones, with fewer steps, and act on the model. */
 import { planRename } from '../../../../agent/core/changes/rename/plan-rename.ts';
+import { removeNode } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { modelOf } from '../../../../agent/core/conf/read-model.ts';
 import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts';
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { installConf, moveServers, renameServer } from '../../../demo/proxmox/changes.ts';
+import { installConf, moveServers, renameServer, separateServer } from '../../../demo/proxmox/changes.ts';
 import { ProxmoxDemo } from '../../../demo/proxmox/proxmox-demo.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -15,19 +16,27 @@ import { openAdoptedCluster } from '../addresses/adopted-cluster.ts';
 import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import { joinWith, removeWith, type PlanJoin, type PlanRemoval } from '../adopted/membership/operations.ts';
-import { commandStep, failOn, prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
+import {
+  commandStep,
+  failOn,
+  prepareProcedure,
+  type HostStep,
+  type PreparedProcedure,
+} from '../adopted/membership/procedure.ts';
 import { describeRemoval, findLeaving } from '../adopted/membership/removal-plan.ts';
 import { compareTolerance } from '../adopted/membership/tolerance.ts';
 import { assignNodeIds } from '../adopted/new-node.ts';
 import { checkCluster, renameWith, type PlanRename } from '../adopted/rename.ts';
-import { absentOf, surveyCluster, whyNotChanged } from '../adopted/survey.ts';
+import { absentOf, surveyCluster, surveyMembers, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
 import type { Features } from '../driver.ts';
 import { failIf, refuse } from './checks.ts';
 import { predictConf } from './join-forecast.ts';
 import { formatAddCommand } from './join-steps.ts';
 import { deleteNodeCommand } from './pvecm-steps.ts';
+import { planGuests, sortGuests } from './removal-guests.ts';
 import { planDeletions, whyNotRemoved } from './removal-rules.ts';
+import { separateWith } from './separation.ts';
 
 export function demoOf(fleet: Fleet): ProxmoxDemo {
   const demo = fleet.demos.present?.demo;
@@ -77,14 +86,22 @@ const planJoin: PlanJoin = async (fleet, clusterId, [link]) => {
 };
 
 const planRemoval: PlanRemoval = async (fleet, clusterId, wanted) => {
-  const survey = await surveyCluster(fleet, clusterId);
-  const nodeIds = findLeaving(survey, wanted).map(({ nodeId }) => nodeId);
+  const survey = await surveyMembers(fleet, clusterId);
+  const leaving = findLeaving(survey, wanted);
+  const nodeIds = leaving.map(({ nodeId }) => nodeId);
   const running = whyNotRemoved(survey, nodeIds);
   if (running !== null) throw new Error(`${running} In the demo, kill the node in the Lab menu.`);
   const { after, deletions } = planDeletions(survey, nodeIds);
   const where = survey.nodes[0]?.name ?? '';
-  const command = deletions.flatMap(({ expectedVotes, name }) => [
-    ...(expectedVotes === null ? [] : [`pvecm expected ${expectedVotes}`]),
+  const guests = planGuests(fleet, survey, leaving);
+  const votes = deletions[0]?.expectedVotes ?? null;
+  const lowering = survey.nodes
+    .slice(0, votes === null ? 0 : 1)
+    .map(({ host }) =>
+      commandStep(host, { id: 'expected', title: 'Regain quorum', command: `pvecm expected ${votes}` }),
+    );
+  const command = deletions.flatMap(({ expectedVotes, name }, index) => [
+    ...(index === 0 || expectedVotes === null ? [] : [`pvecm expected ${expectedVotes}`]),
     deleteNodeCommand(name),
   ]);
   const step: HostStep = {
@@ -98,10 +115,14 @@ const planRemoval: PlanRemoval = async (fleet, clusterId, wanted) => {
     tool: 'pvecm',
     tolerance: compareTolerance(survey, survey.present, after, nodeIds),
     health: guardHealth(survey, { after }),
-    steps: [step],
+    confirmations: guests.confirmations,
+    steps: [...lowering, ...guests.steps, step],
   });
   const regainsQuorum = deletions.some(({ expectedVotes }) => expectedVotes !== null);
-  return { ...procedure, removal: { ...describeRemoval(survey, nodeIds, after), regainsQuorum } };
+  return {
+    ...procedure,
+    removal: { ...describeRemoval(survey, nodeIds, after), regainsQuorum, warnings: guests.warnings },
+  };
 };
 
 const planNewName =
@@ -140,6 +161,36 @@ const rename: Features['rename'] = {
   renameNode: (context, ...args) => renameWith(planNewName(context.fleet)).renameNode(context, ...args),
 };
 
+/** The model has one copy of /etc/pve, and neither Ceph nor replication. */
+async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): Promise<PreparedProcedure> {
+  const survey = await surveyCluster(fleet, clusterId);
+  const node = survey.nodes.find((candidate) => candidate.nodeId === nodeId);
+  const member = survey.nodes.find((other) => other !== node);
+  if (node === undefined || member === undefined)
+    return refuse(failIf('host', 'Connection', 'The node and one other node must be running.'));
+  const { ofHa } = sortGuests(member, node.name);
+  const away = absentOf(survey).flatMap((other) => (other.nodeId === nodeId ? [] : other.name));
+  const removed = removeNode(survey.present, nodeId);
+  const isListed = removed.ok;
+  const after = isListed ? removed.value : null;
+  const step: HostStep = {
+    id: 'separate',
+    title: 'Make the node standalone',
+    where: node.name,
+    command: null,
+    run: () => demoOf(fleet).simulate((cluster) => separateServer(cluster, node.name, member.name, after)),
+  };
+  const checks = failOn('cluster', 'Cluster state', [
+    isListed && whyNotChanged(survey),
+    isListed && away.length > 0 && couldNotReturn(away.join(', '), away.length),
+    ofHa.length > 0 && `HA manages ${listed(ofHa)} on ${node.name}. Migrate each guest first.`,
+  ]);
+  const notes = [
+    'The demo separates the node in one step. On a real cluster, this plan lists the commands and what the node keeps.',
+  ];
+  return prepareProcedure({ tool: null, checks, notes, steps: [step] });
+}
+
 /** The plan and its steps are the real ones. The model makes the whole change in the step that keeps it. */
 const addressChange = changeAddressesWith(openAdoptedCluster, ({ fleet }, trial, cluster, plan, signal) =>
   listAddressSteps(trial, cluster, plan, signal).map(({ command, commits = false, id, title, where }) => ({
@@ -158,6 +209,7 @@ const addressChange = changeAddressesWith(openAdoptedCluster, ({ fleet }, trial,
 export const simulatedChanges = {
   join: { ...joinWith(planJoin), takesOneHost: true },
   removal: removeWith(planRemoval),
+  separation: separateWith(planSeparation),
   rename,
   addressChange,
 } as const;

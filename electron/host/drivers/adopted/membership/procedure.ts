@@ -11,6 +11,8 @@ export interface StepContext {
   readonly log: Say;
   /** By the id of the request. Pass them on standard input only. */
   readonly passwords: PlanAnswers['passwords'];
+  /** A cancel takes effect between the steps, so a step that only waits ends early with this. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface HostAction extends PlannedHostStep {
@@ -111,7 +113,7 @@ async function runSteps(
     signal: watch.signal,
     onStep: (step) => watch.onStep({ ...step, where: hosts.get(step.id) ?? '' }),
   });
-  const perform = (action: HostAction) => (log: Say) => runRedacted(action, log, passwords);
+  const perform = (action: HostAction) => (log: Say) => runRedacted(action, { log, passwords, signal: watch.signal });
   // The step goes to the page, and Electron cannot send its functions.
   const runUncancelled = ({ command, id, title }: HostAction, work: (log: Say) => Promise<void>): Promise<void> =>
     procedure.rollBack({ id, title, command }, work);
@@ -152,10 +154,10 @@ async function runSteps(
 }
 
 /** A tool may echo its input. Its output goes to the page and into the task log. */
-async function runRedacted(action: HostAction, log: Say, passwords: PlanAnswers['passwords']): Promise<void> {
+async function runRedacted(action: HostAction, { log, passwords, signal }: StepContext): Promise<void> {
   const secrets = Object.values(passwords).filter((password) => password !== '');
   const redact = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
-  const failure = await action.run({ log: (line) => log(redact(line)), passwords }).then(
+  const failure = await action.run({ log: (line) => log(redact(line)), passwords, signal }).then(
     () => null,
     (error: unknown) => ({ error }),
   );

@@ -5,6 +5,7 @@ import { counted } from '../../../../../agent/core/counted.ts';
 import { noSuchNode } from '../../driver.ts';
 import { absentOf, type Survey } from '../survey.ts';
 import type { PreparedRemoval } from './operations.ts';
+import { ADOPTED_READER } from './tolerance.ts';
 
 type Removal = PreparedRemoval['removal'];
 type Cluster = Pick<Survey, 'status'> & { readonly view: Pick<Survey['view'], 'name'> };
@@ -25,7 +26,7 @@ export function describeRemoval(cluster: Cluster, nodeIds: readonly number[], co
   if (first === undefined) throw new Error('Select at least one node to remove.');
   const { expectedVotes, quorum, totalVotes } = cluster.status.quorum;
   const offline = absentOf(cluster).map(({ nodeId }) => nodeId);
-  const { expected, needed, votes } = quorumWithout(conf, offline, { dialect: 'corosync3', hasTree: false });
+  const { expected, needed, votes } = quorumWithout(conf, offline, ADOPTED_READER);
   const before = { present: totalVotes, expected: expectedVotes, quorum };
   const after = { present: votes, expected, quorum: needed };
   const format = (count: Removal['before']): string =>

@@ -15,7 +15,7 @@ export const checkListedHosts = (fleet: Fleet, clusterId: string, hostIds: reado
       id: `listed-${name}`,
       title: `${name} is not listed yet`,
       state: 'fail',
-      detail: `${name} is still listed as a node. Start Repair from the Health panel to bring it back with its node ID, or remove the node before the host joins.`,
+      detail: `${name} is still listed as a node. Use the repair in the Health panel to bring it back with its node ID, or remove the node before the host joins.`,
     }));
 
 export const checkCopiedHa = (fleet: Fleet, clusterId: string, nodeIds: readonly number[]): Check[] =>
@@ -27,6 +27,6 @@ export const checkCopiedHa = (fleet: Fleet, clusterId: string, nodeIds: readonly
       id: `ha-copy-${name}`,
       title: `${name} has no HA resources of its own`,
       state: 'warn',
-      detail: `${name} still has an HA configuration with ${listed(ids)}, and can start them a second time. This removal leaves it there. To delete it too, remove the node with Repair, from the Health panel.`,
+      detail: `${name} still has an HA configuration with ${listed(ids)}, and can start them a second time. This removal leaves it there. To delete it too, remove the node with the repair in the Health panel.`,
     };
   });

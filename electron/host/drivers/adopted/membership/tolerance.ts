@@ -3,7 +3,8 @@ import { forecastVotes } from '../../../../../agent/core/conf/voting.ts';
 import type { ClusterFacts } from '../../../../../agent/core/health/cluster/facts.ts';
 import type { ProcedurePlan } from '../../../api.ts';
 
-const READER = { dialect: 'corosync3', hasTree: false } as const;
+/** The votes of a cluster without our agent are those of Corosync alone. */
+export const ADOPTED_READER = { dialect: 'corosync3', hasTree: false } as const;
 
 /** A survey has these. */
 interface PresentFaults {
@@ -19,6 +20,7 @@ export function compareTolerance(
   leaving: readonly number[] = [],
 ): NonNullable<ProcedurePlan['tolerance']> {
   const offline = [...leaving, ...status.members.flatMap(({ nodeId, state }) => (state === 'absent' ? nodeId : []))];
-  const count = (text: string): number => forecastVotes(text, offline, READER, !view.facts.qdeviceAway).tolerated;
+  const count = (text: string): number =>
+    forecastVotes(text, offline, ADOPTED_READER, !view.facts.qdeviceAway).tolerated;
   return { before: count(before), after: count(after) };
 }

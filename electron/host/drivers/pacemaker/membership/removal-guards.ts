@@ -18,7 +18,7 @@ import type { HealthGuard, HostStep } from '../../adopted/membership/procedure.t
 import { describeRemoval, findLeaving } from '../../adopted/membership/removal-plan.ts';
 import { compareTolerance } from '../../adopted/membership/tolerance.ts';
 import { checkWatchdogs } from '../../adopted/self-fencing.ts';
-import { surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
+import { surveyMembers, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
@@ -65,7 +65,7 @@ export async function prepareRemovalGuards(
   nodeIds: readonly number[],
   tool: PacemakerTool | null,
 ): Promise<RemovalGuards> {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const leaving = findLeaving(survey, nodeIds).map((node) => ({
     ...node,
     node: survey.nodes.find(({ nodeId }) => nodeId === node.nodeId) ?? null,

@@ -18,7 +18,7 @@ import {
 } from '../../adopted/membership/procedure.ts';
 import { compareTolerance } from '../../adopted/membership/tolerance.ts';
 import { checkWatchdogs } from '../../adopted/self-fencing.ts';
-import { absentOf, surveyCluster, whyNotChanged, type Survey } from '../../adopted/survey.ts';
+import { absentOf, surveyMembers, whyNotChanged, type Survey } from '../../adopted/survey.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { QDEVICE_CERTIFICATES } from '../membership/host-steps.ts';
 import { checkTieBreaker, findClusterSbd } from '../membership/sbd-checks.ts';
@@ -45,7 +45,7 @@ const checkCluster = async (survey: Survey, hosts: readonly PcsHost[], after: st
 ];
 
 const add: QDevicePlanners['add'] = async (fleet, clusterId, link) => {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { present, running } = survey;
   const { address } = link.entry;
   const isMember = survey.view.members.some(({ hostId }) => hostId === link.id);
@@ -141,7 +141,7 @@ function testQnetdPort(hosts: readonly TrialHost[], { address, host }: PcsHost):
 }
 
 const remove: QDevicePlanners['remove'] = async (fleet, clusterId) => {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyMembers(fleet, clusterId);
   const { nodes, present, running } = survey;
   const device = deviceOf(present);
   if (device === null) throw new Error(`${survey.view.name} has no QDevice.`);
