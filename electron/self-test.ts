@@ -156,7 +156,7 @@ async function editConf(page: PageDriver, state: () => Snapshot): Promise<void> 
   await page.press('End', 35);
   await page.type('\n# written by the self-test');
   for (const button of ['apply', 'apply-go', 'trial-keep']) await page.click(byTestId(button));
-  await ended(state, 'the change is kept', ({ kind, isKept }) => kind === 'apply-conf' && isKept === true);
+  await ended(state, 'the change is kept', ({ kind, outcome }) => kind === 'apply-conf' && outcome === 'kept');
 }
 
 async function joinNode(page: PageDriver, state: () => Snapshot): Promise<void> {

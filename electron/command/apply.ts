@@ -4,9 +4,9 @@ import { messageOf } from '../../agent/core/result.ts';
 import { quote } from '../../agent/core/shell-word.ts';
 import { withFullStop } from '../../agent/core/typography.ts';
 import { until } from '../../agent/os/wait.ts';
-import type { ApplyConfRequest, ClusterView, ConfPlan, EndedApply } from '../host/api.ts';
+import type { ApplyConfRequest, ClusterView, ConfPlan } from '../host/api.ts';
 import type { Client } from './back-end.ts';
-import { catchInterrupts, followOperation } from './follow-operation.ts';
+import { awaitOutcome, catchInterrupts, followOperation } from './follow-operation.ts';
 import { repeated, secondsFrom, withLoginOptions } from './options.ts';
 import { refuse } from './outcome.ts';
 import { progress } from './output.ts';
@@ -94,7 +94,6 @@ export async function applyPlan(run: Run, plan: ConfPlan, choices: Choices): Pro
     allowQuorumLoss: choices.allowQuorumLoss,
     ...(timers !== undefined && { raiseTimers: choices.keepTimers !== true }),
   };
-  const earlier = (await client.api.confHistory(clusterId)).map(({ id }) => id);
   let operation: string;
   try {
     if (signal.aborted) throw new Error('The apply was interrupted.');
@@ -104,12 +103,21 @@ export async function applyPlan(run: Run, plan: ConfPlan, choices: Choices): Pro
   }
   const { error, state } = await followOperation(client, operation, signal, report);
   const said = state === 'done' ? await decideTrial(run, choices) : { isKept: false, words: [error ?? ''] };
+  const words = said.words.filter(Boolean).map(withFullStop).join(' ');
+  // The nodes have answered a Keep already, so only the record lags behind.
+  let ended = await awaitOutcome(client, operation, REPORT_MS);
   if (said.isKept) return { outcome: 'kept', message: said.words.join(' ') };
-  const waitMs = request.confirmWithinMs + ROLLBACK_MS;
-  // An apply that has failed cannot have been kept: such an entry is somebody else's.
-  const isOwn = ({ id, outcome }: EndedApply): boolean =>
-    !earlier.includes(id) && (state === 'done' || outcome !== 'confirmed');
-  return readOutcome(run, isOwn, waitMs, said.words.filter(Boolean).map(withFullStop).join(' '));
+  if (ended.isOpen) {
+    report('Waiting for the nodes to roll back');
+    ended = await awaitOutcome(client, operation, request.confirmWithinMs + ROLLBACK_MS);
+  }
+  // A Keep may have come before the interrupt, and a rollback may be incomplete.
+  if (ended.outcome === 'kept') return { outcome: 'kept', message: 'The change had already been kept.' };
+  if (ended.outcome === 'rolled-back')
+    return { outcome: 'rolled-back', message: `The change was rolled back. ${words}` };
+  if (ended.isOpen || ended.outcome === 'unknown')
+    return { outcome: 'unknown', message: `${words} ${ended.doubt ?? BY_THEMSELVES}` };
+  return refuse(words);
 }
 
 /** Clicks *Keep changes*, which verifies the cluster first, and *Roll back now* if that fails or the user interrupts. */
@@ -138,40 +146,4 @@ function suggestOverride(cluster: ClusterView | undefined): string[] {
   const losses = cluster?.applyCheck?.comparison?.losses ?? [];
   if (losses.length === 0 || !losses.every(({ canOverride }) => canOverride)) return [];
   return [`To accept them, apply with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}.`];
-}
-
-/** Only the history tells how a trial has ended: a Keep may have come before the interrupt, and a rollback may be incomplete. */
-async function readOutcome(
-  run: Run,
-  isOwn: (ended: EndedApply) => boolean,
-  waitMs: number,
-  said: string,
-): Promise<Outcome> {
-  const { client, clusterId, report } = run;
-  const readEnd = async (): Promise<EndedApply | undefined> =>
-    (await client.api.confHistory(clusterId).catch(() => [])).find(isOwn);
-  const isOver = (): boolean => {
-    const view = viewOf(run);
-    return view !== undefined && view.reportedBy !== null && view.apply === null && view.trial === undefined;
-  };
-  const hasEnded = async (): Promise<boolean> => {
-    const outcome = (await readEnd())?.outcome;
-    return outcome === 'reverted' ? isOver() : outcome !== undefined;
-  };
-  if (!(await until(hasEnded, REPORT_MS, 250))) {
-    report('Waiting for the nodes to roll back');
-    await until(isOver, waitMs, 500);
-    await until(hasEnded, REPORT_MS, 500);
-  }
-  const ended = await readEnd();
-  const unknown = (reason: string): Outcome => ({ outcome: 'unknown', message: `${said} ${reason}` });
-  if (ended?.outcome === 'confirmed') return { outcome: 'kept', message: 'The change had already been kept.' };
-  if (ended?.outcome === 'refused') return refuse(said);
-  if (ended === undefined || !isOver()) return unknown(BY_THEMSELVES);
-  if (ended.incomplete !== undefined) return unknown(`The rollback is incomplete on ${ended.incomplete}`);
-  const findDoubt = () =>
-    viewOf(run)?.findings.find(({ id }) => id === 'rollback-incomplete' || id === 'rollback-unverified');
-  await until(() => findDoubt() === undefined, 3 * REPORT_MS, 500);
-  const doubt = findDoubt();
-  return doubt ? unknown(doubt.message) : { outcome: 'rolled-back', message: `The change was rolled back. ${said}` };
 }

@@ -25,7 +25,19 @@ export function catchInterrupts(firstWords: string, lastWords: string): AbortSig
   return interrupt.signal;
 }
 
-/** Reports each step as it begins, cancels the operation when `signal` aborts, and resolves when it has ended. */
+function findOperation(client: Client, id: string): OperationView {
+  const view = client.snapshot().operations.find((operation) => operation.id === id);
+  if (view === undefined) throw new Error('The operation is no longer known.');
+  return view;
+}
+
+/** Resolves when the operation has an outcome, or after this time. */
+export async function awaitOutcome(client: Client, id: string, withinMs: number): Promise<OperationView> {
+  await until(() => findOperation(client, id).isOpen !== true, withinMs, 100);
+  return findOperation(client, id);
+}
+
+/** Reports each step as it begins, cancels the operation when `signal` aborts, and resolves when its steps have ended. */
 export async function followOperation(
   client: Client,
   id: string,
@@ -33,18 +45,13 @@ export async function followOperation(
   report: (line: string) => void,
 ): Promise<OperationView> {
   const tell = tellOnce(report);
-  const find = (): OperationView => {
-    const view = client.snapshot().operations.find((operation) => operation.id === id);
-    if (view === undefined) throw new Error('The operation is no longer known.');
-    return view;
-  };
   const hasEnded = async (): Promise<boolean> => {
-    const { cancellable, state, steps } = find();
+    const { cancellable, state, steps } = findOperation(client, id);
     for (const step of steps.filter((one) => one.state !== 'waiting' && one.state !== 'skipped'))
       tell(step.state === 'failed' ? `Failed: ${step.title}` : step.title);
     if (signal.aborted && cancellable) await client.api.cancel(id).catch(() => undefined);
     return state !== 'running';
   };
   await until(hasEnded, Infinity, 100);
-  return find();
+  return findOperation(client, id);
 }

@@ -17,9 +17,13 @@ const WORST_FIRST: readonly State[] = ['critical', 'unknown', 'warning', 'ok'];
 export const worstState = (states: readonly State[]): State =>
   WORST_FIRST.find((state) => states.includes(state)) ?? 'unknown';
 
+/** A cluster that is shut down on purpose has a calm status, but monitoring must not read it as running. */
+const isResponding = ({ facts, health, isShutDown }: ClusterView): boolean =>
+  isShutDown ? facts.reporter.isLive : health.level !== 'unreachable';
+
 function rate(cluster: ClusterView, isComplete: boolean): State {
-  const { causes, level } = cluster.health;
-  if (level === 'unreachable') return 'unknown';
+  const { causes } = cluster.health;
+  if (!isResponding(cluster)) return 'unknown';
   const state = STATES[verdictTone(cluster.health)];
   const faults = causes.flatMap(withEffects).filter(({ severity }) => severity !== 'info');
   if (faults.length > 0 && faults.every(({ impact }) => impact === 'unknown')) return 'unknown';
@@ -44,15 +48,25 @@ const toFinding = ({ cause, checks, effects, finding, nodes, quotes, tone }: Pro
 export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
   if (cluster === null) {
     const lost = { cluster: null, targets, state: 'unknown' as State, isReachable: false, label: 'Unknown' };
-    return { ...lost, summary: gaps.join(' '), quorate: null, nodes: [], checks: [], findings: [], gaps };
+    return {
+      ...lost,
+      summary: gaps.join(' '),
+      quorate: null,
+      nodes: [],
+      checks: [],
+      findings: [],
+      operation: null,
+      gaps,
+    };
   }
   const { health, members, name, quorum } = cluster;
   const problems = listProblems(cluster);
   const state = rate(cluster, isComplete);
-  const isReachable = health.level !== 'unreachable';
+  const { operation } = cluster.facts;
+  const isReachable = isResponding(cluster);
   const rows = listCheckRows(cluster, problems, null);
   // The alarm of a sound cluster says that all is well, which must not be the reason for "unknown".
-  const isDoubted = state === 'unknown' && health.isSound;
+  const isDoubted = state === 'unknown' && health.isSound && operation?.expects === undefined;
   const doubts = rows.flatMap((row) => (row.state === 'unknown' ? `${row.title}: ${row.summary ?? 'Unknown.'}` : []));
   return {
     cluster: name,
@@ -72,6 +86,7 @@ export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
       summary,
     })),
     findings: problems.map(toFinding),
+    operation: operation ? { kind: operation.kind, title: operation.title, author: operation.author } : null,
     gaps,
   };
 }

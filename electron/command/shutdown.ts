@@ -111,7 +111,8 @@ async function shutDown(session: Session, options: Options): Promise<Outcome> {
   } catch (error) {
     return refuse(messageOf(error));
   }
-  const { error } = await followOperation(session, operation, new AbortController().signal, progress);
+  const { error, outcome } = await followOperation(session, operation, new AbortController().signal, progress);
+  if (outcome === 'refused') return refuse(error ?? '');
   const view = session.snapshot().shutdowns?.find(({ clusterId }) => clusterId === cluster.id);
   if (error !== null || view === undefined) throw new Error(error ?? 'The shutdown is no longer known.');
   saveKeys(session.files, view.id);

@@ -21,7 +21,6 @@ import { findMissedChanges, noteVersions } from './drivers/adopted/missed-change
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
 import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
-import { checkWorkloads, openWorkloadReader } from './drivers/check-workloads.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { diagnoseCluster } from './drivers/repair/run-repair.ts';
 import { Shutdowns } from './drivers/shutdown/shutdowns.ts';
@@ -42,7 +41,8 @@ import { Screens } from './guests/screens.ts';
 import { Uploads } from './guests/uploads.ts';
 import { LinkHistories } from './network/link-history.ts';
 import { NetworkTests } from './network/network-tests.ts';
-import { Operations } from './operations.ts';
+import { openOperations } from './open-operations.ts';
+import type { Operations } from './operations.ts';
 import type { RendererChannel } from './renderer-channel.ts';
 import { Renderers } from './renderers.ts';
 import { RollingRuns } from './rolling/rolling-runs.ts';
@@ -112,17 +112,17 @@ export class HostApp {
       () => this.#fleet.refresh(),
     );
     const changed = (): void => this.changed();
-    this.#operations = new Operations(
-      () => {
-        this.#fleet.reassess();
-        changed();
-      },
-      (view) => this.#ownTasks.begin(view),
-      (id) => this.#rolling.whyHeld(id) ?? this.#shutdowns.whyHeld(id),
-      (id, restores) => checkWorkloads(openWorkloadReader(context, id), restores),
-    );
     const warn = (message: string): void =>
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
+    const reassess = (): void => {
+      this.#fleet.reassess();
+      changed();
+    };
+    this.#operations = openOperations(options, () => context, {
+      changed: reassess,
+      warn,
+      begun: (view) => this.#ownTasks.begin(view),
+    });
     // A command prints the notices itself.
     this.#damage = isVisit ? undefined : new DamageNotices(options.settingsDirectory, options.warnings ?? [], changed);
     const commandLog = new CommandLog(options.settingsDirectory, warn);
@@ -195,7 +195,8 @@ export class HostApp {
     });
     this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, !isVisit);
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
-    this.#drills = new Drills(options.settingsDirectory, () => context, !isVisit);
+    this.#drills = new Drills(() => context);
+    this.#operations.setFollower('drill', this.#drills);
     this.#linkHistories = new LinkHistories(this.#fleet);
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
     this.#ownTasks = new OwnTasks({
@@ -207,10 +208,10 @@ export class HostApp {
       author,
       warn,
     });
-    this.#shutdowns = new Shutdowns(options.settingsDirectory, this.#fleet, { changed, warn }, !isVisit);
+    this.#shutdowns = new Shutdowns(this.#operations, this.#fleet, { changed: reassess, warn }, !isVisit);
+    this.#operations.setFollower('shutdown', this.#shutdowns);
     this.#rolling = new RollingRuns({
-      resumes: !isVisit,
-      settingsDirectory: options.settingsDirectory,
+      operations: this.#operations,
       fleet: this.#fleet,
       edgeOf: (id) => {
         const cluster = this.#fleet.cluster(id);
@@ -219,7 +220,6 @@ export class HostApp {
           throw new Error(`The nodes of ${cluster.name} coordinate rolling updates themselves.`);
         return rolling.edge(context, id);
       },
-      whyLocked: (id) => this.#operations.whyLocked(id) ?? this.#shutdowns.whyHeld(id),
       noteTask: (task) => this.#ownTasks.note(task),
       changed,
     });
@@ -292,12 +292,10 @@ export class HostApp {
       shell: this.#shell,
       hosts: this.#fleet.hosts(),
       clusters: clusters.map((cluster) =>
-        this.#shutdowns.addTo(
-          withCheckup(
-            this.#applyChecks.addTo(this.#drills.addTo(cluster)),
-            this.#checkups.stateOf(cluster),
-            this.#diagnoses.stateOf(cluster),
-          ),
+        withCheckup(
+          this.#applyChecks.addTo(this.#drills.addTo(cluster)),
+          this.#checkups.stateOf(cluster),
+          this.#diagnoses.stateOf(cluster),
         ),
       ),
       ...(shutdowns.length > 0 && { shutdowns }),
@@ -342,9 +340,7 @@ export class HostApp {
     this.#opened.screens.closeAll();
     this.#opened.uploads.closeAll();
     this.#linkHistories.close();
-    this.#drills.close();
-    this.#rolling.close();
-    this.#shutdowns.close();
+    this.#operations.close();
     this.#returning?.close();
     this.#movingHosts.close();
     this.#fleet.close();

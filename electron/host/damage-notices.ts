@@ -3,14 +3,12 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isNewerTask, readTask } from '../../agent/core/task-log/task.ts';
-import { DRILL_FOLDER, drillStore } from './drill/drill-files.ts';
-import { SHUTDOWNS } from './drivers/shutdown/records.ts';
 import { ACKNOWLEDGED } from './fleet/acknowledgements.ts';
 import { CLUSTER_IDS } from './fleet/cluster-ids.ts';
 import { MOVING_HOSTS } from './fleet/moving-hosts.ts';
 import { OFF_NODES } from './fleet/off-marks.ts';
 import { RECENT_FILES } from './local-files/handles.ts';
-import { RUN_FOLDER, runStore } from './rolling/run-files.ts';
+import { OPERATION_FOLDER, RECORD_NAME, recordFile } from './operations/record.ts';
 import { HOSTS, TRAY } from './settings.ts';
 import { SECRETS } from './ssh/remembered-secrets.ts';
 import { APPLIES } from './task-log/adopted-history.ts';
@@ -26,7 +24,7 @@ interface DamageNotice {
 
 const TASK_FOLDER = 'tasks';
 const KEY_FOLDER = 'shutdown-keys';
-const FOLDERS = [TASK_FOLDER, KEY_FOLDER, DRILL_FOLDER, RUN_FOLDER];
+const FOLDERS = [TASK_FOLDER, KEY_FOLDER, OPERATION_FOLDER];
 
 const hostKeyStore = (name: string): Store<never> => ({
   name,
@@ -60,7 +58,6 @@ const DOCUMENTS: readonly Store<unknown>[] = [
   OFF_NODES,
   MOVING_HOSTS,
   ACKNOWLEDGED,
-  SHUTDOWNS,
   TRAY,
   RECENT_FILES,
   WINDOW_PLACE,
@@ -73,8 +70,7 @@ const listStores = (directory: string): readonly Store<unknown>[] => [
   ...['commands.jsonl', 'commands.jsonl.1'].map(commandStore),
   ...['known_hosts', ...listNames(directory, KEY_FOLDER, /^[^.]+$/)].map(hostKeyStore),
   ...listNames(directory, TASK_FOLDER, /^\d{4}\.jsonl$/).map(taskStore),
-  ...listNames(directory, DRILL_FOLDER, /^[0-9a-z-]+\.json$/).map(drillStore),
-  ...listNames(directory, RUN_FOLDER, /^[0-9a-z-]+\.json$/).map(runStore),
+  ...listNames(directory, OPERATION_FOLDER, RECORD_NAME).map(recordFile),
 ];
 
 /** The notices that any process has saved, and that nobody has dismissed. */

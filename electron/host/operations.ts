@@ -1,375 +1,421 @@
-/** Operations that the user started: their live steps, their result, and how to cancel them. */
+/** Starts, follows and ends all operations. README.md has the invariants. */
 import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../agent/core/health/cluster/assess.ts';
-import { ALL_EFFECTS } from '../../agent/core/health/cluster/running-changes.ts';
-import type { ChangeEffect } from '../../agent/core/health/cluster/facts.ts';
 import { fullSentence } from '../../agent/core/procedure.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
-import type { OperationKind, OperationView } from './api.ts';
+import type { OperationView } from './api.ts';
+import { author } from './author.ts';
 import { runChange } from './command-scope.ts';
+import { ClusterLock, toMark, type Announcement } from './operations/cluster-lock.ts';
+import { KINDS } from './operations/kinds.ts';
+import { NodeMarks } from './operations/node-marks.ts';
+import { closeSession, isOwnerAlive, openSession } from './operations/owner.ts';
+import { findDetailName, isActing, isOpen, outlastsItsEnd, RECORD_FORMAT } from './operations/record.ts';
+import type { DetailName, Ending, OperationRecord } from './operations/record.ts';
+import { OperationStore } from './operations/store.ts';
+import { Work, type OperationPlan, type PlacedStep, type Running, type WorkloadCheck } from './operations/work.ts';
 
-/** A step with the name of the host it runs on, and the host's id where it is known. */
-export type PlacedStep = Step & {
-  readonly where: string;
-  readonly hostId?: string | undefined;
-  readonly queuedGuest?: number;
-};
+export type { PlacedStep, Running, WorkloadCheck };
 
-export interface Running {
-  /** Also identifies the operation on the agents. Letters and digits only. */
-  readonly id: string;
-  readonly signal: AbortSignal;
-  /** Adds a step, or updates the one with the same `where` and `id`. */
-  step(step: PlacedStep): void;
-  /** Appends a sentence to the result. */
-  addToResult(sentence: string): void;
-  /** Replaces the result of the plan, and keeps what was appended. */
-  setResult(sentence: string): void;
-  /** The work only watches from now on. Other operations may start, and no fault is expected any more. */
-  release(): void;
+/** Carries on the open operations whose record has a certain detail, after their steps and after a restart of the app. */
+export interface Follower {
+  /** The pause between two calls of `advance`. By default it is one round of the loop. */
+  readonly pauseMs?: number;
+  /** Every process follows such an operation. Otherwise only its owner does. */
+  readonly isShared?: true;
+  /** It continues steps that an exit has interrupted. Otherwise those have failed. */
+  readonly resumesSteps?: true;
+  /** Is called until it resolves to an outcome. After a rejection it is called again. */
+  advance(record: OperationRecord, running: Running): Promise<Ending | null>;
+  /** Without this, the operation holds the lock of its cluster only while its steps run. */
+  announce?(record: OperationRecord): Announcement;
 }
 
-/** Begins with an operation that can stop workloads. drivers/check-workloads.ts has it. */
-export interface WorkloadCheck {
-  isNeeded(): boolean;
-  /** Resolves to null when all are running, or else to sentences that name the others and the next step. Never rejects. */
-  wait(signal: AbortSignal, onWaiting: (sentences: string) => void): Promise<string | null>;
-  /** After a failure: the same sentences for those that have stopped since the beginning, as far as the app has seen. */
-  describeStopped(): string | null;
+export interface OperationPorts {
+  changed(): void;
+  readonly store?: OperationStore;
+  readonly marks?: NodeMarks;
+  /** The app takes over the operations of a process that has ended, and a command does not. */
+  readonly resumes?: boolean;
+  /** Records the beginning in the task log, and returns the function that records the end of the steps. */
+  begun?(view: OperationView): (end: OperationView) => void;
+  /** `restores`: the operation is meant to bring workloads back. */
+  checkWorkloads?(clusterId: string, restores: boolean): WorkloadCheck;
+  nameNode?(hostId: string): string;
+  /** Returns the id for a migrated record that has none yet. */
+  findCluster?(record: OperationRecord): string | undefined;
+  warn?(message: string): void;
 }
 
-/** `restores`: the operation is meant to bring workloads back. */
-type BeginWorkloadCheck = (clusterId: string, restores: boolean) => WorkloadCheck;
+type Steps = (running: Running) => Promise<void>;
 
-interface OperationPlan {
-  readonly kind: OperationKind;
-  readonly title: string;
-  /** The new state as a sentence, for when it is done. */
-  readonly result: string;
-  /** Takes the place of `result` while workloads are missing, where that would no longer be true. */
-  readonly incompleteResult?: string;
-  readonly cancellable: boolean;
-  /** Ids of hosts and clusters. Operations with a common id never run at the same time. */
-  readonly locks: readonly string[];
-  readonly clusterId?: string;
-  readonly hostIds?: readonly string[];
-  readonly guests?: NonNullable<OperationView['guests']>;
-  /** Starts the same operation. Given only when that is safe after a failure. */
-  readonly again?: () => string;
-}
-
-interface Entry {
-  view: OperationView;
-  readonly abort: AbortController;
-  readonly holds: readonly string[];
-  readonly again: (() => string) | null;
-  readonly workloads: WorkloadCheck | null;
-  /** Records the end of the operation in the log of tasks. */
-  readonly note: (end: OperationView) => void;
-}
-
+const ROUND_MS = 1000;
 /** Ended operations kept in the list. */
 const MAX_ENDED = 30;
 
 const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
 
-const isActing = ({ isWatching, state }: Pick<OperationView, 'isWatching' | 'state'>): boolean =>
-  state === 'running' && isWatching !== true;
-
 export const changesNodes = (view: Pick<OperationView, 'guests' | 'isWatching' | 'kind' | 'state'>): boolean =>
   isActing(view) && view.guests === undefined && view.kind !== 'download-image';
 
-const CHANGES_MEMBERS: readonly ChangeEffect[] = ['files', 'membership', 'ha'];
-
-/** What each operation does to all nodes of its cluster. A trial reports its restarts itself. */
-const EFFECTS: Readonly<Record<OperationKind, readonly ChangeEffect[]>> = {
-  create: ALL_EFFECTS,
-  'stand-alone': ALL_EFFECTS,
-  dissolve: ALL_EFFECTS,
-  'move-engine': ALL_EFFECTS,
-  'restart-engine': ALL_EFFECTS,
-  'emergency-conf': ALL_EFFECTS,
-  repair: ALL_EFFECTS,
-  join: CHANGES_MEMBERS,
-  'remove-node': CHANGES_MEMBERS,
-  'add-qdevice': CHANGES_MEMBERS,
-  'remove-qdevice': CHANGES_MEMBERS,
-  'live-change': CHANGES_MEMBERS,
-  'apply-conf': ['files', 'ha'],
-  'keep-running': ['ha'],
-  'finish-change': ['files'],
-  'wake-node': [],
-  'shut-down-cluster': [],
-  'create-bridge': [],
-  'apply-firewall': [],
-  'test-network': [],
-  drill: [],
-  'change-guests': [],
-  'change-storage': [],
-  'download-image': [],
-  'install-agent': [],
-  'upgrade-agents': [],
-  'uninstall-agent': [],
-};
-
-/**
- * When each operation checks the workloads of its cluster. `trial`: after Keep or the rollback; until then the trial compares them
- * itself. `restores`: at its end too, and it answers for those that were down before. An operation on guests verifies its own guests.
- */
-const CHECKS_WORKLOADS: Readonly<Record<OperationKind, 'end' | 'trial' | 'restores' | null>> = {
-  repair: 'restores',
-  'emergency-conf': 'restores',
-  'wake-node': 'restores',
-  'move-engine': 'end',
-  'restart-engine': 'end',
-  join: 'end',
-  'remove-node': 'end',
-  'add-qdevice': 'end',
-  'remove-qdevice': 'end',
-  'live-change': 'end',
-  'keep-running': 'end',
-  'finish-change': 'end',
-  'create-bridge': 'end',
-  'upgrade-agents': 'end',
-  'apply-conf': 'trial',
-  'apply-firewall': 'trial',
-  create: null,
-  'stand-alone': null,
-  dissolve: null,
-  'shut-down-cluster': null,
-  'test-network': null,
-  drill: null,
-  'change-guests': null,
-  'change-storage': null,
-  'download-image': null,
-  'install-agent': null,
-  'uninstall-agent': null,
-};
-
-const WORKLOADS_STEP = { id: 'workloads', title: 'Check that the workloads are running', command: null } as const;
-
 export class Operations {
-  readonly #entries = new Map<string, Entry>();
-  readonly #changed: () => void;
-  readonly #begun: (view: OperationView) => (end: OperationView) => void;
-  readonly #whyHeld: (id: string) => string | null;
-  readonly #beginWorkloadCheck: BeginWorkloadCheck | null;
+  readonly lock: ClusterLock;
+  readonly #ports: OperationPorts;
+  readonly #store: OperationStore;
+  readonly #owner = openSession();
+  /** By the id of each operation that this process runs or follows. */
+  readonly #works = new Map<string, Work>();
+  readonly #followers = new Map<DetailName | undefined, Follower>();
+  readonly #waiting = new Set<() => void>();
+  readonly #timer = setInterval(() => void this.advanceAll(), ROUND_MS).unref();
+  #isClosed = false;
 
-  /**
-   * `begun` is called when an operation begins, and the function that it returns when the operation ends. `whyHeld` gives a sentence
-   * for a host or cluster that other work holds.
-   */
-  constructor(
-    changed: () => void,
-    begun: (view: OperationView) => (end: OperationView) => void = () => () => undefined,
-    whyHeld: (id: string) => string | null = () => null,
-    beginWorkloadCheck: BeginWorkloadCheck | null = null,
-  ) {
-    this.#beginWorkloadCheck = beginWorkloadCheck;
-    this.#changed = changed;
-    this.#begun = begun;
-    this.#whyHeld = whyHeld;
+  constructor(ports: OperationPorts) {
+    this.#ports = ports;
+    this.#store = ports.store ?? new OperationStore();
+    const marks = ports.marks ?? new NodeMarks(() => []);
+    this.lock = new ClusterLock(this.#store, marks, (record) => this.#followerOf(record)?.announce?.(record));
   }
 
-  /** In order of start. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  setFollower(detail: DetailName, follower: Follower): void {
+    this.#followers.set(detail, follower);
+  }
+
+  /** The records of all processes with these settings, in order of start. */
+  records(): OperationRecord[] {
+    return this.#store.all;
+  }
+
+  record(id: string): OperationRecord | undefined {
+    return this.#store.get(id);
+  }
+
+  /** The operations of this process, in order of start. The view of its cluster shows a rolling run. */
   views(): OperationView[] {
-    return [...this.#entries.values()].map(({ view }) => view);
+    return this.#listOwn().flatMap(({ record, work }) =>
+      work.isDismissed || record.kind === 'rolling' ? [] : work.toView(record),
+    );
   }
 
   /** The title of the running operation that changes this host, which may be out of its cluster for some seconds; null without one. */
   changing(hostId: string): string | null {
     const isAtWork = ({ kind, steps }: OperationView): boolean =>
       kind === 'upgrade-agents' && steps.some((step) => step.state === 'running' && step.hostId === hostId);
-    const found = this.views().find((one) => isActing(one) && (one.hostIds.includes(hostId) || isAtWork(one)));
+    const found = this.views().find((view) => isActing(view) && (view.hostIds.includes(hostId) || isAtWork(view)));
     return found?.title ?? null;
   }
 
-  /** The running operation that changes the nodes of this cluster. Work on guests may take hours, and changes none. */
-  changingCluster(clusterId: string): ClusterOperation | null {
-    const view = this.views().find(
-      (other) => other.clusterId === clusterId && changesNodes(other) && EFFECTS[other.kind].length > 0,
+  /** The operation that the assessment of this cluster must allow for. A standby has effects, although it takes no lock. */
+  changingCluster(clusterId: string): ClusterOperation {
+    const unlocked = this.#listOwn().flatMap(({ record }) =>
+      record.clusterId === clusterId && isActing(record) && KINDS[record.kind].effects ? toMark(record) : [],
     );
-    return view === undefined ? null : { operation: view.title, operationEffects: EFFECTS[view.kind] };
+    const [mark] = [...this.lock.listHolders(clusterId), ...unlocked];
+    const operation = mark && { ...mark, ...(this.#works.has(mark.id) && { isOwn: true as const }) };
+    return { operation: operation ?? null, recordedIds: this.#store.all.map(({ id }) => id) };
   }
 
-  /** Returns a sentence that names the running operation which locks this host or cluster, or null when none does. */
-  whyLocked(id: string): string | null {
-    const found = [...this.#entries.values()].find(({ holds, view }) => isActing(view) && holds.includes(id));
-    return found === undefined ? null : stillRunning(found.view.title);
+  /** Returns a sentence that names the operation of this process whose steps lock this host or cluster, or else null. */
+  whyRunning(id: string): string | null {
+    const found = this.#listOwn().find(({ record, work }) => isActing(record) && work.plan.locks.includes(id));
+    return found === undefined ? null : stillRunning(found.record.title);
   }
 
-  /** Starts the work and returns the operation's id. Throws while another operation locks the same host or cluster. */
-  start(plan: OperationPlan, work: (running: Running) => Promise<void>): string {
-    const [held] = plan.locks.flatMap((lock) => this.whyLocked(lock) ?? this.#whyHeld(lock) ?? []);
+  /**
+   * Starts the steps and returns the operation's id. Throws while the records show another operation on the same host or cluster. If
+   * the nodes have the mark of one, the steps do not run, and the outcome is `refused`.
+   */
+  start(plan: OperationPlan, steps: Steps): string {
+    const { clusterId = null, hostIds = [], id = `op${randomBytes(8).toString('hex')}`, kind, locks } = plan;
+    this.refresh();
+    const [held] = locks.flatMap((lock) => this.whyRunning(lock) ?? this.lock.whyHeld(lock, { kind }) ?? []);
     if (held !== undefined) throw new Error(held);
-    const id = `op${randomBytes(8).toString('hex')}`;
-    const view: OperationView = {
+    const moment = KINDS[kind].checksWorkloads;
+    const workloads = moment && clusterId !== null && this.#ports.checkWorkloads?.(clusterId, moment === 'restores');
+    const work = new Work(plan, workloads || null);
+    const record: OperationRecord = {
+      format: RECORD_FORMAT,
       id,
-      kind: plan.kind,
+      kind,
       title: plan.title,
-      result: plan.result,
-      cancellable: plan.cancellable,
+      clusterId,
+      isExclusive: clusterId !== null && locks.includes(clusterId),
+      hostIds,
+      nodes: hostIds.flatMap((hostId) => this.#ports.nameNode?.(hostId) ?? []),
+      author: author(),
+      owner: this.#owner,
       state: 'running',
-      error: null,
-      canRetry: false,
       steps: [],
+      result: plan.result,
+      error: null,
       startedMs: Date.now(),
       endedMs: null,
-      clusterId: plan.clusterId ?? null,
-      hostIds: plan.hostIds ?? [],
-      ...(plan.guests !== undefined && { guests: plan.guests }),
     };
-    const moment = CHECKS_WORKLOADS[plan.kind];
-    const entry: Entry = {
-      view,
-      workloads:
-        moment === null || plan.clusterId === undefined
-          ? null
-          : (this.#beginWorkloadCheck?.(plan.clusterId, moment === 'restores') ?? null),
-      note: this.#begun(view),
-      abort: new AbortController(),
-      holds: plan.locks,
-      again: plan.again ?? null,
-    };
-    this.#entries.set(id, entry);
+    const note = this.#ports.begun?.(work.toView(record));
+    this.#works.set(id, work);
+    this.#save(record, {});
     this.#forgetOld();
-    this.#changed();
-    const additions: string[] = [];
-    let lead = plan.result;
-    const showResult = (): void => {
-      entry.view = { ...entry.view, result: [lead, ...additions].join(' ') };
-    };
-    const running: Running = {
-      id,
-      signal: entry.abort.signal,
-      step: (step) => this.#step(entry, step),
-      addToResult(sentence) {
-        additions.push(sentence);
-        showResult();
-      },
-      setResult(sentence) {
-        lead = sentence;
-        showResult();
-      },
-      release: () => this.#release(entry),
-    };
-    const finish = async (): Promise<void> => {
-      const missing = moment === 'trial' ? null : await this.#checkWorkloads(entry);
-      if (missing !== null) {
-        entry.view = { ...entry.view, isIncomplete: true };
-        running.setResult(`${plan.incompleteResult ?? lead} ${missing}`);
-      }
-      this.#end(entry, null);
-    };
-    void runChange({ title: plan.title }, () => work(running)).then(finish, (error: unknown) => {
-      const stopped = entry.workloads?.describeStopped() ?? null;
-      this.#end(entry, stopped === null ? messageOf(error) : `${fullSentence(error)} ${stopped}`);
+    work.busy = runChange({ title: plan.title }, async () => {
+      const ending = await this.#runSteps(record, work, steps);
+      // Somebody may have removed or damaged the file meanwhile.
+      if (this.#store.get(id) === undefined && !this.#isClosed) this.#save(record, {});
+      const last = this.#store.get(id) ?? record;
+      // The connections of a closed app fail, which is no result of steps that the next start continues.
+      if (this.#isClosed && this.#followerOf(last)?.resumesSteps) return;
+      const ended = await this.end(id, ending);
+      note?.(work.toView(ended ?? { ...last, ...ending }));
+      work.busy = null;
     });
     return id;
+  }
+
+  /** Like `start`, but it resolves only when the steps have ended or stored a detail. If they fail before, it rejects and leaves no record. */
+  async begin(plan: OperationPlan, steps: Steps): Promise<string> {
+    const id = this.start(plan, steps);
+    const record = await this.wait(id, (present) => present.state !== 'running' || outlastsItsEnd(present));
+    if (record === undefined || record.error === null || outlastsItsEnd(record)) return id;
+    this.remove(id);
+    throw new Error(record.error);
+  }
+
+  /** Resolves when the operation has reached this state, by default its end. Undefined means that its record is gone. */
+  wait(id: string, hasReached = (record: OperationRecord) => !isOpen(record)): Promise<OperationRecord | undefined> {
+    return new Promise((resolve) => {
+      const check = (): void => {
+        const record = this.#store.get(id);
+        if (record !== undefined && !hasReached(record) && !this.#isClosed) return;
+        this.#waiting.delete(check);
+        resolve(record);
+      };
+      this.#waiting.add(check);
+      check();
+    });
+  }
+
+  /** Stores the fields that `change` returns for the present record, unless that is gone. Throws a sentence, and then nothing has changed. */
+  update(id: string, change: (present: OperationRecord) => Partial<OperationRecord>): void {
+    this.#store.update(id, (present) => (present === undefined ? null : { ...present, ...change(present) }));
+    this.#changed();
+  }
+
+  /** Like `update`, for fields that the operation can do without on the disk. Never throws. */
+  amend(id: string, fields: Partial<OperationRecord>): void {
+    const record = this.#store.get(id);
+    if (record !== undefined) this.#save(record, fields);
+  }
+
+  /** Stores the end of the steps, or the outcome. The mark leaves the nodes first, because a script may start its next command at once. */
+  async end(id: string, ending: Ending): Promise<OperationRecord | undefined> {
+    const before = this.#store.get(id);
+    if (before === undefined || !isOpen(before)) return before;
+    if (before.isExclusive && this.lock.markOf({ ...before, ...ending }) === null) await this.lock.release(id);
+    const work = this.#works.get(id);
+    if (before.state === 'running') work?.settleSteps(ending.state === 'done' ? 'done' : 'failed');
+    this.#save(before, { ...ending, ...(work && { steps: work.storedSteps }), endedMs: Date.now() });
+    const hasTried = ending.outcome !== undefined && before.state !== 'running' && before.state !== 'failed';
+    if (hasTried && KINDS[before.kind].checksWorkloads === 'trial' && work) void this.#checkAfterTrial(id, work);
+    return this.#store.get(id);
+  }
+
+  remove(id: string): void {
+    this.#store.update(id, () => null);
+    this.#works.delete(id);
+    this.#changed();
   }
 
   /** Adds a step reported by an agent. Steps of unknown operations are ignored. */
   stepOfAgent(operation: string, host: { readonly where: string; readonly hostId: string }, step: Step): void {
     const [id = '', phase] = operation.split('.');
-    const entry = this.#entries.get(id);
-    if (entry?.view.state !== 'running') return;
-    this.#step(entry, { ...step, id: phase === undefined ? step.id : `${phase}-${step.id}`, ...host });
-  }
-
-  /** An apply is done when every node runs the new file. How its trial ended is known later. */
-  endTrial(
-    id: string,
-    end: { readonly state: 'done'; readonly result: string } | { readonly state: 'cancelled'; readonly error: string },
-  ): void {
-    const entry = this.#entries.get(id);
-    if (entry?.view.state !== 'done') return;
-    entry.view = { ...entry.view, ...end, isKept: end.state === 'done' };
+    if (this.#store.get(id)?.state !== 'running') return;
+    this.#works.get(id)?.showStep({ ...step, id: phase === undefined ? step.id : `${phase}-${step.id}`, ...host });
     this.#changed();
-    void this.#checkAfterTrial(entry);
   }
 
   cancel(id: string): void {
-    const entry = this.#entries.get(id);
-    if (entry?.view.state !== 'running') return;
-    if (!entry.view.cancellable) throw new Error(`"${entry.view.title}" cannot be canceled.`);
-    entry.abort.abort();
-    entry.view = { ...entry.view, cancellable: false };
+    const record = this.#store.get(id);
+    const work = this.#works.get(id);
+    if (record?.state !== 'running' || work === undefined) return;
+    if (!work.cancellable) throw new Error(`"${record.title}" cannot be canceled.`);
+    work.abort.abort();
+    work.cancellable = false;
     this.#changed();
   }
 
   /** Returns the id of the new operation, which takes the place of the old one. */
   retry(id: string): string {
-    const entry = this.#entries.get(id);
-    if (entry === undefined || entry.again === null || !entry.view.canRetry)
+    const again = this.#works.get(id)?.plan.again;
+    if (again === undefined || !this.#store.get(id)?.error)
       throw new Error('This operation cannot be repeated. Start a new one.');
-    const started = entry.again();
-    this.#entries.delete(id);
+    const started = again();
+    this.dismiss(id);
     return started;
   }
 
+  /** Takes an operation out of the list. An open one continues. */
   dismiss(id: string): void {
-    const view = this.#entries.get(id)?.view;
-    if (view?.state === 'running') throw new Error(stillRunning(view.title));
-    this.#entries.delete(id);
+    const record = this.#store.get(id);
+    const work = this.#works.get(id);
+    if (record?.state === 'running') throw new Error(stillRunning(record.title));
+    if (work !== undefined) work.isDismissed = true;
     this.#changed();
   }
 
-  #release(entry: Entry): void {
-    if (!isActing(entry.view)) return;
-    entry.view = { ...entry.view, isWatching: true };
-    this.#changed();
+  /** Reads what other processes have stored. */
+  refresh(): void {
+    if (this.#store.reload()) this.#changed();
+    for (const record of this.#store.all.filter(({ formerCluster }) => formerCluster !== undefined)) {
+      const clusterId = this.#ports.findCluster?.(record);
+      if (clusterId !== undefined) this.#save(record, { clusterId, formerCluster: undefined });
+    }
   }
 
-  /** Resolves to null when no workload is missing. A cancel only ends the wait: the change itself is made. */
-  async #checkWorkloads(entry: Entry): Promise<string | null> {
-    const { abort, view, workloads } = entry;
-    if (workloads?.isNeeded() !== true) return null;
-    const steps = view.steps.map((step): PlacedStep => (step.state === 'running' ? { ...step, state: 'done' } : step));
-    entry.view = { ...view, steps, cancellable: !abort.signal.aborted };
-    this.#release(entry);
-    const show = (state: Step['state'], output: string | null): void =>
-      this.#step(entry, { ...WORKLOADS_STEP, where: 'all nodes', state, output: output === null ? [] : [output] });
-    show('running', null);
-    const missing = await workloads.wait(abort.signal, (sentences) => show('running', sentences));
-    show(missing === null ? 'done' : 'failed', null);
-    return missing;
+  /** One round of the loop. With `detail`, it advances only those operations, at once, and resolves when their followers have. */
+  async advanceAll(detail?: DetailName): Promise<void> {
+    if (this.#isClosed) return;
+    this.refresh();
+    this.lock.releaseEnded();
+    const open = this.#store.all.filter((record) => isOpen(record) && (!detail || record[detail] !== undefined));
+    await Promise.all(open.map((record) => this.#advance(record, detail !== undefined)));
   }
 
-  async #checkAfterTrial(entry: Entry): Promise<void> {
-    const { workloads } = entry;
-    const missing = workloads?.isNeeded() === true ? await workloads.wait(entry.abort.signal, () => undefined) : null;
-    if (missing === null) return;
-    const { error, result } = entry.view;
-    const words = error === null ? { result: `${result} ${missing}` } : { error: `${error} ${missing}` };
-    entry.view = { ...entry.view, ...words, isIncomplete: true };
-    this.#changed();
+  /** The open operations stay in the store, and their marks expire. */
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    closeSession(this.#owner);
+    for (const check of this.#waiting) check();
   }
 
-  #step(entry: Entry, step: PlacedStep): void {
-    const steps = [...entry.view.steps];
-    const index = steps.findIndex((one) => one.id === step.id && one.where === step.where);
-    if (index < 0) steps.push(step);
-    else steps[index] = step;
-    entry.view = { ...entry.view, steps };
-    this.#changed();
+  #followerOf(record: OperationRecord): Follower | undefined {
+    return this.#followers.get(findDetailName(record));
   }
 
-  #end(entry: Entry, error: string | null): void {
-    const steps = entry.view.steps.map((step): PlacedStep => {
-      if (step.state === 'running') return { ...step, state: error === null ? 'done' : 'failed' };
-      return step.state === 'waiting' ? { ...step, state: 'skipped' } : step;
+  #listOwn(): { record: OperationRecord; work: Work }[] {
+    return [...this.#works].flatMap(([id, work]) => {
+      const record = this.#store.get(id);
+      return record?.owner?.session === this.#owner.session ? { record, work } : [];
     });
-    const cancelled = error !== null && entry.abort.signal.aborted;
-    const state = error === null ? 'done' : cancelled ? 'cancelled' : 'failed';
-    const canRetry = error !== null && entry.again !== null;
-    entry.view = { ...entry.view, state, error, steps, canRetry, cancellable: false, endedMs: Date.now() };
-    entry.note(entry.view);
+  }
+
+  async #advance(known: OperationRecord, isUrgent: boolean): Promise<void> {
+    const follower = this.#followerOf(known);
+    const record = this.#ports.resumes === true && !isOwnerAlive(known.owner) ? this.#adopt(known) : known;
+    const isOwn = record.owner?.session === this.#owner.session;
+    const isFollowed =
+      isOwn || (follower?.isShared === true && (record.state !== 'running' || !isOwnerAlive(record.owner)));
+    if (!isFollowed) return;
+    const { id, result, state, steps } = record;
+    const plan = { result, cancellable: state === 'running', locks: [record.clusterId ?? []].flat() };
+    const work = this.#works.getOrInsertComputed(id, () => new Work(plan, null, steps));
+    void this.lock.renew(record);
+    if (state === 'running' && record.isExclusive && JSON.stringify(steps) !== JSON.stringify(work.storedSteps))
+      this.#save(record, { steps: work.storedSteps });
+    if (work.busy !== null || (!isUrgent && performance.now() < work.dueMs)) return void (await work.busy);
+    const advance = async (): Promise<void> => {
+      if (state === 'running' && follower?.resumesSteps !== true) {
+        const error = 'The app exited before the operation finished.';
+        await this.end(id, { state: 'failed', error, ...(follower === undefined && { outcome: 'failed' }) });
+        return;
+      }
+      const ending = await follower?.advance(record, this.#toRunning(record, work));
+      if (ending && !this.#isClosed) await this.end(id, ending);
+    };
+    // The nodes cannot be asked at the moment, or have not been connected yet.
+    work.busy = advance().catch(() => undefined);
+    await work.busy;
+    work.busy = null;
+    work.dueMs = performance.now() + (follower?.pauseMs ?? 0);
+  }
+
+  /** Two apps may try this at once, so the owner is checked again while the file is locked. */
+  #adopt(known: OperationRecord): OperationRecord {
+    this.#save(known, (present) => (isOwnerAlive(present.owner) ? {} : { owner: this.#owner }));
+    return this.#store.get(known.id) ?? known;
+  }
+
+  #toRunning(record: OperationRecord, work: Work): Running {
+    const showResult = (): void => this.#save(record, { result: [work.lead, ...work.additions].join(' ') });
+    return {
+      id: record.id,
+      signal: work.abort.signal,
+      step: (step) => {
+        work.showStep(step);
+        this.#changed();
+      },
+      addToResult(sentence) {
+        work.additions.push(sentence);
+        showResult();
+      },
+      setResult(sentence) {
+        work.lead = sentence;
+        showResult();
+      },
+      release: () => {
+        this.#save(record, { isWatching: true });
+        this.lock.releaseEnded();
+      },
+    };
+  }
+
+  /** Never rejects. An operation whose steps have stored a detail gets its outcome from its follower. */
+  async #runSteps(record: OperationRecord, work: Work, steps: Steps): Promise<Ending> {
+    const running = this.#toRunning(record, work);
+    const refusal = record.isExclusive ? await this.lock.take(record.id) : null;
+    if (refusal !== null) return { state: 'failed', error: refusal, outcome: 'refused' };
+    let state: OperationRecord['state'] = 'done';
+    let error: string | null = null;
+    try {
+      await steps(running);
+      if (KINDS[record.kind].checksWorkloads !== 'trial' && !(await work.checkWorkloads(running)))
+        this.amend(record.id, { isIncomplete: true });
+    } catch (thrown) {
+      const stopped = work.workloads?.describeStopped() ?? null;
+      state = running.signal.aborted ? 'cancelled' : 'failed';
+      error = stopped === null ? messageOf(thrown) : `${fullSentence(thrown)} ${stopped}`;
+    }
+    const follower = this.#followerOf(this.#store.get(record.id) ?? record);
+    return { state, error, ...((follower === undefined || follower.resumesSteps) && { outcome: state }) };
+  }
+
+  async #checkAfterTrial(id: string, { abort, workloads }: Work): Promise<void> {
+    const missing = workloads?.isNeeded() === true ? await workloads.wait(abort.signal, () => undefined) : null;
+    const record = this.#store.get(id);
+    if (missing === null || record === undefined) return;
+    const { error, result } = record;
+    const words = error === null ? { result: `${result} ${missing}` } : { error: `${error} ${missing}` };
+    this.amend(id, { ...words, isIncomplete: true });
+  }
+
+  /** A full disk must not stop a change half way, so the record then stays in memory. */
+  #save(known: OperationRecord, change: Partial<OperationRecord> | Parameters<Operations['update']>[1]): void {
+    const next = (present = this.#store.get(known.id) ?? known): OperationRecord => ({
+      ...present,
+      ...(typeof change === 'function' ? change(present) : change),
+    });
+    try {
+      this.#store.update(known.id, next);
+    } catch (error) {
+      this.#store.remember(next());
+      this.#ports.warn?.(messageOf(error));
+    }
     this.#changed();
+  }
+
+  #changed(): void {
+    this.#ports.changed();
+    for (const check of this.#waiting) check();
   }
 
   #forgetOld(): void {
-    const ended = [...this.#entries.values()].filter(({ view }) => view.state !== 'running');
-    for (const { view } of ended.slice(0, Math.max(0, ended.length - MAX_ENDED))) this.#entries.delete(view.id);
+    const ended = this.#listOwn().filter(({ record }) => !isOpen(record));
+    for (const { record } of ended.slice(0, Math.max(0, ended.length - MAX_ENDED))) {
+      if (outlastsItsEnd(record)) this.#works.delete(record.id);
+      else this.remove(record.id);
+    }
   }
 }

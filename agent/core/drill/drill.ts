@@ -98,13 +98,10 @@ const outcome = z.object({
 export const drillSchema = z.object({
   format: z.literal(DRILL_FORMAT),
   id: z.string().check(z.regex(/^[0-9a-z-]+$/)),
-  /** A cluster has no lasting id, so its name and the marks of its hosts stand for it. */
+  /** The name of the cluster. */
   cluster: z.string(),
-  hosts: names,
   author: z.string(),
   appVersion: z.string(),
-  /** The mark of the process that watches the drill, where the system has such marks. */
-  process: z.nullable(z.string()),
   request: drillRequestSchema,
   plan,
   /** These times are by the app's clock. `faultMs`: when the blocks were installed, or the wait for the power cut began. */
@@ -134,8 +131,6 @@ export type DrillStepId = (typeof STEP_IDS)[number];
 export type Measurement = Inferred<typeof measurement>;
 export type DrillOutcome = Inferred<typeof outcome>;
 export type Drill = Inferred<typeof drillSchema>;
-/** The record without the fields that only the app needs. */
-export type DrillReport = Omit<Drill, 'hosts' | 'process'>;
 
 export const NOT_MEASURED: Measurement = { failure: null, steps: [], recovered: [], surprises: [] };
 

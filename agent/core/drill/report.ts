@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { formatEventTime } from '../health/past-events.ts';
 import { lookupTable } from '../lookup-table.ts';
-import type { DrillReport } from './drill.ts';
+import type { Drill } from './drill.ts';
 import { MARGIN_S } from './evaluate.ts';
 import { describeOutages, listRows, OUTCOME_WORDS } from './rows.ts';
 
@@ -35,7 +35,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[], ki
   return rows.length === 0 ? '<p>None.</p>' : `<table class="${kind}">${top}\n${body}</table>`;
 }
 
-function formatFault({ measured: { failure }, plan, request, uncleaned }: DrillReport): string {
+function formatFault({ measured: { failure }, plan, request, uncleaned }: Drill): string {
   const { guests, target } = plan.unprotected;
   const handled = request.guests === 'migrate' ? `migrated to ${target}` : 'shut down';
   const blocks = plan.blocks.map(({ node, qdevicePort, sources }) => [
@@ -55,7 +55,7 @@ function formatFault({ measured: { failure }, plan, request, uncleaned }: DrillR
   ].join('\n');
 }
 
-export function formatDrillReport(drill: DrillReport): string {
+export function formatDrillReport(drill: Drill): string {
   const { endedMs, measured, outcome, plan } = drill;
   const { checks, nodes, votes, workloads } = plan.before;
   const proofs = [measured.failure ?? [], measured.steps, measured.recovered, measured.surprises].flat();

@@ -1,7 +1,7 @@
 /** Puts the forecast of a drill beside its measurement, for the page, the report and the command. Pure. */
 import { formatSpan, TITLES, type Span } from '../conf/watchdogs/failure-timeline.ts';
 import { formatTargets } from '../health/forecast/effects.ts';
-import { victimOf, type Drill, type DrillOutcome, type DrillReport, type DrillStepId } from './drill.ts';
+import { victimOf, type Drill, type DrillOutcome, type DrillStepId } from './drill.ts';
 
 export const STEP_TITLES: Readonly<Record<DrillStepId, string>> = { ...TITLES, back: 'Node back' };
 
@@ -55,7 +55,7 @@ export function listRows({ measured, plan, request }: Pick<Drill, 'measured' | '
 }
 
 /** The outage as clients have seen it. Null if no service was watched. */
-export function describeOutages({ endedMs, outages, request: { watch }, wasUnattended }: DrillReport): string | null {
+export function describeOutages({ endedMs, outages, request: { watch }, wasUnattended }: Drill): string | null {
   if (watch === null) return null;
   const service = `${watch.address} port ${watch.port}`;
   const totalS = outages.reduce((sum, { fromMs, toMs }) => sum + ((toMs ?? endedMs ?? fromMs) - fromMs) / 1000, 0);

@@ -1,4 +1,5 @@
 /** Names the change that keeps others from starting on a cluster or a host, whichever computer has started it. */
+import { describeOperation } from '../health/observation/operation-mark.ts';
 import { isUnderWay } from '../rolling/run.ts';
 import { withFullStop } from '../typography.ts';
 import type { GuardedCluster, GuardedOperation } from './state.ts';
@@ -19,13 +20,14 @@ export const findHostChange = (operations: readonly GuardedOperation[], hostId: 
   describe(operations.find((operation) => isHolding(operation) && operation.hostIds.includes(hostId)));
 
 export function findClusterChange(operations: readonly GuardedOperation[], cluster: GuardedCluster): string | null {
-  const { apply, facts, firewallChange, id, isShutDown, quorum, reportedBy, rolling } = cluster;
+  const { apply, facts, firewallChange, id, quorum, reportedBy, rolling } = cluster;
   const own = describe(operations.find((operation) => isHolding(operation) && operation.clusterId === id));
   if (own !== null) return own;
   const run = rolling?.run ?? null;
   if (isUnderWay(run)) return `${run.author} is running a rolling ${run.kind} of the nodes.`;
+  if (facts.operation !== undefined) return describeOperation(facts.operation);
   // Without quorum the nodes cannot end a change that they report, so waiting for it would be wrong advice.
-  if (!isShutDown && (reportedBy === null || !quorum.quorate)) return null;
+  if (reportedBy === null || !quorum.quorate) return null;
   if (apply !== null) return `${apply.author} is changing corosync.conf.`;
   if (firewallChange) return `${firewallChange.author} is changing the firewall.`;
   return facts.underWay.map(withFullStop)[0] ?? null;

@@ -29,11 +29,10 @@ export interface GuardedCluster {
     readonly state: 'member' | 'absent';
     readonly hostId: string | null;
   }[];
-  readonly facts: Pick<ReportedFacts, 'hasFiles' | 'underWay' | 'writeFault'>;
+  readonly facts: Pick<ReportedFacts, 'hasFiles' | 'operation' | 'underWay' | 'writeFault'>;
   readonly topology: Topology;
   readonly apply: { readonly author: string } | null;
   readonly firewallChange?: { readonly author: string } | null;
-  readonly isShutDown?: true;
   readonly rolling?: { readonly run: Run };
 }
 

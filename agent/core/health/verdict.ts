@@ -7,9 +7,11 @@ import { buildChecks, listFindings, type Check } from './checks/answers.ts';
 import { rateMembership, type Membership } from './checks/membership.ts';
 import { listUnverified } from './checks/unverified.ts';
 import type { ReportedFacts } from './cluster/facts.ts';
+import { describePlannedState, excusePlannedFaults } from './cluster/planned-faults.ts';
 import { withEntry, entryOf, isInHeadline } from './faults/catalogue.ts';
 import { HARMS, withEffects, worstFirst, type CheckId, type Finding } from './finding.ts';
 import { findReset, isDown, listOutages, type Outage, type Reset } from './harms.ts';
+import { describeOperation } from './observation/operation-mark.ts';
 import { composeAlarm, describeAlarm, type Alarm } from './presenter/alarm.ts';
 import { describeUnprotected, rateStatus } from './presenter/label.ts';
 
@@ -41,7 +43,7 @@ const rankOf = ({ impact }: Finding): number => {
 /** `findings`: those of the assessment, of the nodes, of the last health check and of a change. One that the checks lack is added to them. */
 export function verdictOf(facts: ReportedFacts, known: readonly Check[], findings: readonly Finding[]): Verdict {
   const { isLive } = facts.reporter;
-  const all = findings.map(withEntry);
+  const all = excusePlannedFaults(findings.map(withEntry), facts);
   const checks = buildChecks(
     known.flatMap(({ results }) => results),
     all.filter(({ isFromNode }) => !isFromNode),
@@ -64,6 +66,19 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
   const down = outages.filter(isDown).length;
   const unverified = listUnverified(checks, facts);
   const rated = { membership, answered, faults, warnings, down, willReset, unverified };
+  const verdict = {
+    checks,
+    unverified,
+    causes,
+    outages,
+    risks: faults.filter(({ severity }) => severity === 'error'),
+    haGaps,
+  };
+  const planned = describePlannedState(facts, answered, reset);
+  if (planned !== null) {
+    const calm = { level: 'notice', label: planned.label, isSound: true, survives: membership.survives } as const;
+    return { ...verdict, ...calm, reset: null, alarm: [planned.sentence], headline: planned.sentence };
+  }
   const { reservation, ...status } = rateStatus(rated);
   const alarm =
     status.isSound || !isLive
@@ -76,19 +91,16 @@ export function verdictOf(facts: ReportedFacts, known: readonly Check[], finding
     ...alarm,
     ...sideEffects.slice(0, 2).map(({ lead }) => lead),
     ...(unprotected ? [unprotected] : []),
+    // The page shows the progress of its own operations.
+    ...(facts.operation === undefined || facts.operation.isOwn ? [] : [describeOperation(facts.operation)]),
   ];
   return {
+    ...verdict,
     ...status,
     survives: status.level === 'split-brain' ? 0 : membership.survives,
-    checks,
-    unverified,
     alarm: sentences,
     headline: describeAlarm(sentences),
-    causes,
-    outages,
     reset,
-    risks: faults.filter(({ severity }) => severity === 'error'),
-    haGaps,
   };
 }
 

@@ -1,4 +1,5 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
+import { whyOperationRefuses } from '../health/observation/operation-mark.ts';
 import { listUnmonitored } from '../health/checks/answers.ts';
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { Verdict } from '../health/verdict.ts';
@@ -34,6 +35,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind, alongWit
   const self = nodes.find((one) => one.nodeId === nodeId);
   return {
     ...cluster,
+    ...(cluster.operation && { underWay: [whyOperationRefuses(cluster.operation) ?? []].flat() }),
     kind,
     nodeId,
     ...(alongWith.length > 0 && { alongWith }),

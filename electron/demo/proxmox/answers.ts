@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { NO_FILE, type Answer } from '../../../agent/core/tool-output/sections.ts';
 import { NO_KEY } from '../../../agent/core/tool-output/machine-questions.ts';
+import { printMark } from './operation-marks.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { answerForCorosync } from './corosync-answers.ts';
 import { formatAddresses, formatCabling, formatHosts, formatNics, INTERFACES } from './network.ts';
@@ -96,6 +97,7 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     staged: server.stagedConf,
     hold: server.hold,
     'kept-ring': server.keptRing,
+    'operation-mark': printMark(server, cluster.nowMs),
     key: key === null ? NO_KEY : `${digest(key)}256\n`,
     'key-file': key && `256 ${Math.floor((bootMs ?? 0) / 1000)}\n${digest(key)}`,
     trial: formatTrial(server),

@@ -10,6 +10,7 @@ import { prepareAnswers } from './answers.ts';
 import { SimulatedCluster } from './cluster.ts';
 import { runDrillScript } from './drill-scripts.ts';
 import { Journal } from './journal.ts';
+import { runMarkScript } from './operation-marks.ts';
 import { runScript } from './scripts.ts';
 
 const TICK_MS = 1000;
@@ -55,6 +56,8 @@ export class ProxmoxDemo implements Lab {
     if (script.startsWith('# Change: ') || script.includes('\npvecm add ')) await sleep(CHANGE_MS);
     if (!this.isOn(name)) throw new Error(`${name} is powered off.`);
     const server = this.#cluster.machine(name);
+    const stdout = this.#change(() => runMarkScript(server, script, this.#cluster.nowMs));
+    if (stdout !== null) return { code: 0, stdout, stderr: '' };
     return this.#change(() =>
       runDrillScript(this.#cluster, this.#journal, server, script)
         ? { code: 0, stdout: '', stderr: '' }
@@ -140,7 +143,7 @@ export class ProxmoxDemo implements Lab {
     this.#journal.follow(cluster);
     const state = JSON.stringify(
       [cluster.servers, cluster.isDisarmed, cluster.guests, cluster.guests.map((guest) => cluster.haStateOf(guest))],
-      (key, value: unknown) => (key === 'lastQuorateMs' || key === 'files' ? undefined : value),
+      (key, value: unknown) => (key === 'lastQuorateMs' || key === 'untilMs' || key === 'files' ? undefined : value),
     );
     const hasChanged = state !== this.#state;
     this.#state = state;

@@ -21,6 +21,8 @@ export interface Trial {
 }
 
 export interface Server {
+  /** The mark of an operation, and the boot in which it was written. */
+  mark?: { readonly id: string; readonly text: string; readonly untilMs: number; readonly bootMs: number | null };
   /** Its name in the Lab menu, which a rename does not change. */
   readonly machine: string;
   name: string;

@@ -20,6 +20,7 @@ export type OperationKind =
   | 'apply-firewall'
   | 'test-network'
   | 'drill'
+  | 'rolling'
   | 'change-guests'
   | 'change-storage'
   | 'download-image'
@@ -35,7 +36,16 @@ export interface OperationView {
   readonly id: string;
   readonly kind: OperationKind;
   readonly title: string;
+  /** The person who has started it: `ann@laptop`. */
+  readonly author?: string;
+  /** The state of its steps. An apply is done when its trial begins, and canceled by a rollback. */
   readonly state: 'running' | 'done' | 'failed' | 'cancelled';
+  /** It has no outcome yet: its steps are running, it is on trial, or the nodes carry it on. */
+  readonly isOpen?: true;
+  /** `refused`: nothing was changed. */
+  readonly outcome?: 'done' | 'kept' | 'rolled-back' | 'refused' | 'failed' | 'cancelled' | 'unknown';
+  /** Sentences on why a rollback has the outcome `unknown`. */
+  readonly doubt?: string;
   /** The message to show when the operation has succeeded. */
   readonly result: string;
   /** The reason of the failure, and what to do next. */
@@ -61,8 +71,6 @@ export interface OperationView {
     /** The host of the guests, when it is in no cluster. */
     readonly hostId?: string;
   };
-  /** Set when the trial of its change has ended: whether the change was kept. */
-  readonly isKept?: boolean;
   /** Its changes are made, and it only waits for their effect. It no longer keeps other operations from starting. */
   readonly isWatching?: true;
   /** Its changes are made, but workloads that should be running are not. The result names them and the next step. */

@@ -96,9 +96,12 @@ export const gated =
     leaving?: (first: NoInfer<Args>[0]) => readonly number[],
   ): Method<Args, Promise<Value>> =>
   async (context, clusterId, ...args) => {
-    // A running operation passes through such states. The method refuses a second start, and names that operation.
-    if (stage === 'keep' || context.operations.whyLocked(clusterId) === null)
-      await checkGate(context.fleet, clusterId, stage, leaving?.(args[0]));
+    const { fleet, operations } = context;
+    // The steps of this app pass through the states that the gate refuses. A second start is refused with the name of that operation.
+    const isAtWork = operations.whyRunning(clusterId) !== null && !fleet.cluster(clusterId).facts.operation?.expects;
+    const refusal = stage === 'keep' || isAtWork ? null : await operations.lock.findRefusal(clusterId);
+    if (refusal !== null) throw new Error(refusal);
+    if (stage === 'keep' || !isAtWork) await checkGate(fleet, clusterId, stage, leaving?.(args[0]));
     return method(context, clusterId, ...args);
   };
 

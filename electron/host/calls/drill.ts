@@ -34,7 +34,7 @@ export const drillCalls = {
     input: z.tuple([id, id, z.enum(['html', 'json'])]),
     permission: 'always',
     run: ({ drills }, clusterId, drillId, format) => {
-      const { hosts: _hosts, process: _process, ...report } = drills.find(clusterId, drillId);
+      const report = drills.find(clusterId, drillId);
       return format === 'json' ? `${JSON.stringify(report, null, 2)}\n` : formatDrillReport(report);
     },
   },

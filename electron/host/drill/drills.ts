@@ -1,38 +1,59 @@
-/** Starts and stops failure drills, each as an operation, and takes up a drill again that the app has left open. */
+/** Starts and stops failure drills. Each is an operation, which the app resumes after an exit. */
 import { randomBytes } from 'node:crypto';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { DRILL_FORMAT, listAffected, NOT_MEASURED, victimOf } from '../../../agent/core/drill/drill.ts';
 import type { Drill, DrillPlan, DrillRequest } from '../../../agent/core/drill/drill.ts';
-import { isLiving, processMark } from '../../../agent/os/process-state.ts';
+import type { Expectation } from '../../../agent/core/health/observation/operation-mark.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import type { ClusterView, DrillConsent } from '../api.ts';
 import { author } from '../author.ts';
 import { runReading } from '../command-scope.ts';
-import { DrillFiles, listHostMarks } from './drill-files.ts';
+import type { Follower, Running } from '../operations.ts';
+import type { Ending } from '../operations/record.ts';
 import { moveBack } from './move-workloads.ts';
 import { prepareDrill, type DrillContext } from './prepare-drill.ts';
 import { describeStop, endDrill, runDrill, type DrillPorts } from './run-drill.ts';
 
-const RESUME_EVERY_MS = 2000;
+const toTitle = ({ plan }: Drill): string => `Failure drill: ${plan.title}`;
 
-export class Drills {
+function toExpectation({ plan, request: { fault } }: Drill): Expectation {
+  if (fault.kind === 'link' || fault.kind === 'qdevice') return fault;
+  return { kind: 'node', node: fault.node, workloads: plan.forecast.interrupted.map(({ name }) => name) };
+}
+
+/** Returns null while the drill is open. */
+function toEnding({ outcome }: Drill): Ending | null {
+  if (outcome === null) return null;
+  const reasons = [...outcome.reasons, outcome.wayOut ?? []].flat().join(' ');
+  if (outcome.kind === 'passed') return { state: 'done', outcome: 'done', result: `The drill has passed. ${reasons}` };
+  const state = outcome.kind === 'stopped' ? 'cancelled' : 'failed';
+  return { state, outcome: state, error: reasons };
+}
+
+export class Drills implements Follower {
+  readonly resumesSteps = true;
   readonly #context: () => DrillContext;
-  readonly #files: DrillFiles;
-  readonly #process = processMark(process.pid);
-  /** The operation of each drill that this app follows, and its end. */
-  readonly #followed = new Map<string, { readonly operation: string; readonly ended: Promise<unknown> }>();
-  readonly #timer = setInterval(() => this.#resume(), RESUME_EVERY_MS).unref();
-  #isClosed = false;
 
-  /** `resumes`: it takes up the drills of a process that has ended. */
-  constructor(settingsDirectory: string, context: () => DrillContext, resumes = true) {
-    if (!resumes) clearInterval(this.#timer);
+  constructor(context: () => DrillContext) {
     this.#context = context;
-    this.#files = new DrillFiles(settingsDirectory);
   }
 
+  /** Resumes the drill of a process that has ended, as soon as its cluster is connected. */
+  readonly advance: Follower['advance'] = async ({ clusterId, drill }, running) => {
+    if (clusterId === null || drill === undefined) return null;
+    if (drill.outcome !== null) return toEnding(drill);
+    if (this.#context().fleet.cluster(clusterId).reportedBy === null) return null;
+    return toEnding(await this.#run(clusterId, drill, running, false));
+  };
+
+  /** The administrator may need a repair to bring the node back once the block is gone. */
+  readonly announce: NonNullable<Follower['announce']> = ({ drill, isWatching }) => ({
+    ...(drill?.faultMs && { expects: toExpectation(drill) }),
+    ...(isWatching && { admitsRepair: true }),
+  });
+
   addTo(cluster: ClusterView): ClusterView {
-    const all = this.#files.of(cluster);
+    const all = this.#listKnown(cluster.id);
     const [last] = all;
     if (last === undefined) return cluster;
     const tested = all.find(
@@ -49,8 +70,9 @@ export class Drills {
   }
 
   list(clusterId: string): Drill[] {
-    this.#files.reload();
-    return this.#files.of(this.#context().fleet.cluster(clusterId));
+    const { fleet, operations } = this.#context();
+    operations.refresh();
+    return this.#listKnown(fleet.cluster(clusterId).id);
   }
 
   find(clusterId: string, id: string): Drill {
@@ -65,24 +87,20 @@ export class Drills {
   }
 
   async start(clusterId: string, request: DrillRequest, consent: DrillConsent): Promise<string> {
-    const cluster = this.#context().fleet.cluster(clusterId);
-    const { name } = cluster;
+    const { fleet, operations } = this.#context();
+    const { name } = fleet.cluster(clusterId);
     const plan = await this.plan(clusterId, request);
     if (plan.refusals.length > 0) throw new Error(plan.refusals.join(' '));
     const added = listAffected(plan).filter((workload) => !consent.workloads.includes(workload));
     if (added.length > 0) throw new Error(`The drill would also interrupt ${listed(added)}. Review the plan again.`);
     if (consent.clusterName !== name) throw new Error(`Type the cluster name, ${name}, to confirm the drill.`);
-    // Planning takes seconds, in which another drill may have begun.
-    this.#refuseSecond(clusterId);
     const startedMs = Date.now();
     const drill: Drill = {
       format: DRILL_FORMAT,
       id: `${new Date(startedMs).toISOString().slice(0, 10)}-${randomBytes(3).toString('hex')}`,
       cluster: name,
-      hosts: listHostMarks(cluster),
       author: author(),
       appVersion: packageFile.version,
-      process: this.#process,
       request,
       plan,
       startedMs,
@@ -96,21 +114,27 @@ export class Drills {
       uncleaned: [],
       away: [],
     };
-    this.#follow(clusterId, drill, true);
-    return drill.id;
+    const words = { title: toTitle(drill), result: 'The drill has passed.' };
+    const about = { id: drill.id, kind: 'drill', ...words, cancellable: true, locks: [clusterId], clusterId } as const;
+    return operations.begin(about, async (running) => {
+      operations.update(drill.id, () => ({ drill }));
+      const { error, result } = toEnding(await this.#run(clusterId, drill, running, true)) ?? {};
+      if (result === undefined) throw new Error(error ?? 'The app was closed.');
+      running.setResult(result);
+    });
   }
 
   async stop(clusterId: string): Promise<void> {
     const drill = this.list(clusterId).find(({ outcome }) => outcome === null);
     if (drill === undefined) throw new Error('No drill is running.');
-    const followed = this.#followed.get(drill.id);
     const { operations } = this.#context();
-    if (operations.views().some(({ cancellable, id }) => id === followed?.operation && cancellable))
-      operations.cancel(followed?.operation ?? '');
-    await followed?.ended;
+    const view = operations.views().find(({ id, state }) => id === drill.id && state === 'running');
+    if (view?.cancellable === true) operations.cancel(drill.id);
+    if (view !== undefined) await operations.wait(drill.id);
     // Another process follows it, or its operation could not save the outcome.
-    if (this.#files.get(drill.id)?.outcome === null)
-      await endDrill(this.#portsOf(clusterId, drill), drill, describeStop(drill));
+    const ports = this.#portsOf(clusterId, drill);
+    if (ports.read().outcome !== null) return;
+    await operations.end(drill.id, toEnding(await endDrill(ports, drill, describeStop(drill))) ?? {});
   }
 
   moveBack(clusterId: string, id: string): string {
@@ -123,16 +147,19 @@ export class Drills {
     return context.operations.start(
       { kind: 'drill', ...words, cancellable: false, locks: [clusterId], clusterId },
       () =>
-        moveBack(context, clusterId, drill, (away) => this.#files.update(drill, (present) => ({ ...present, away }))),
+        moveBack(context, clusterId, drill, (away) =>
+          context.operations.update(id, (present) => ({ drill: { ...(present.drill ?? drill), away } })),
+        ),
     );
   }
 
-  /** A block that is in place ends by itself. */
-  close(): void {
-    this.#isClosed = true;
-    clearInterval(this.#timer);
+  /** The newest first. */
+  #listKnown(clusterId: string): Drill[] {
+    const records = this.#context().operations.records();
+    return records.flatMap((record) => (record.clusterId === clusterId && record.drill) || []).reverse();
   }
 
+  /** The drill of a command that was killed holds no lock, but its block may still be in place. */
   #refuseSecond(clusterId: string): void {
     const open = this.list(clusterId).find(({ outcome }) => outcome === null);
     if (open !== undefined) throw new Error(`The drill "${open.plan.title}" is running. Wait for its end, or stop it.`);
@@ -140,57 +167,26 @@ export class Drills {
 
   #portsOf(clusterId: string, drill: Drill): DrillPorts {
     const context = this.#context();
+    const { operations } = context;
+    const read = (): Drill => operations.record(drill.id)?.drill ?? drill;
     return {
       context,
       clusterId,
-      isClosed: () => this.#isClosed,
-      read: () => this.#files.get(drill.id) ?? drill,
+      isClosed: () => operations.isClosed,
+      read,
       save: (fields) => {
         // The connections of a closed app fail, which is no result of the drill.
-        if (this.#isClosed) return drill;
-        const saved = this.#files.update(drill, (present) => (present.outcome ? present : { ...present, ...fields }));
-        context.changed();
-        return saved;
+        if (!operations.isClosed)
+          operations.update(drill.id, ({ drill: present = drill }) =>
+            present.outcome === null ? { drill: { ...present, ...fields } } : {},
+          );
+        return read();
       },
     };
   }
 
-  #follow(clusterId: string, drill: Drill, isNew: boolean): void {
+  #run(clusterId: string, drill: Drill, running: Running, isNew: boolean): Promise<Drill> {
     const ports = this.#portsOf(clusterId, drill);
-    const { promise: ended, resolve } = Promise.withResolvers<void>();
-    const words = { title: `Failure drill: ${drill.plan.title}`, result: 'The drill has passed.' };
-    const operation = ports.context.operations.start(
-      { kind: 'drill', ...words, cancellable: true, locks: [clusterId], clusterId },
-      async (running) => {
-        try {
-          const saved = ports.save({ process: this.#process, wasUnattended: !isNew });
-          const { outcome } = await runDrill(ports, saved, running, isNew);
-          if (outcome?.kind === 'passed') running.addToResult(outcome.reasons.join(' '));
-          else
-            throw new Error([...(outcome?.reasons ?? ['The app was closed.']), outcome?.wayOut ?? []].flat().join(' '));
-        } finally {
-          resolve();
-        }
-      },
-    );
-    this.#followed.set(drill.id, { operation, ended });
-  }
-
-  /** Takes up each open drill that no living process follows, as soon as its cluster is connected. */
-  #resume(): void {
-    if (!this.#files.hasOpen) return;
-    this.#files.reload();
-    const context = this.#context();
-    for (const cluster of context.fleet.clusters()) {
-      const drill = this.#files.of(cluster).find(({ id, outcome }) => outcome === null && !this.#followed.has(id));
-      if (drill === undefined || cluster.reportedBy === null) continue;
-      context.changed();
-      if (drill.process !== null && drill.process !== this.#process && isLiving(drill.process)) continue;
-      try {
-        this.#follow(cluster.id, drill, false);
-      } catch {
-        // Another operation holds the cluster. The next round tries again.
-      }
-    }
+    return runDrill(ports, isNew ? drill : ports.save({ wasUnattended: true }), running, isNew);
   }
 }

@@ -24,9 +24,9 @@ async function changeGuests(context: DrillContext, clusterId: string, request: G
   const cluster = context.fleet.cluster(clusterId);
   const guests = requireFeature(driverOf(cluster), 'guests', () => cluster.name);
   const id = await guests.changeGuests(context, clusterId, request);
-  const find = () => context.operations.views().find((view) => view.id === id);
-  await until(() => find()?.state !== 'running' || signal?.aborted === true, Infinity, 250);
-  const error = find()?.error ?? null;
+  const stopped = new Promise<undefined>((resolve) => signal?.addEventListener('abort', () => resolve(undefined)));
+  if (signal?.aborted === true) return;
+  const error = (await Promise.race([context.operations.wait(id), stopped]))?.error ?? null;
   if (error !== null) throw new Error(error);
 }
 

@@ -121,9 +121,11 @@ export async function prepareDrill(
   const obstacles = [
     ...[fleet.refusal(clusterId) ?? []].flat(),
     ...operations.flatMap(({ clusterId: place, id, state, title }) =>
-      place === clusterId && state === 'running' && id !== ownOperation ? `"${title}" is still running.` : [],
+      place === clusterId && state === 'running' && id !== ownOperation && id !== facts.cluster.operation?.id
+        ? `"${title}" is still running.`
+        : [],
     ),
-    ...shown.facts.underWay,
+    ...[(await context.operations.lock.findRefusal(clusterId, ownOperation ? { id: ownOperation } : {})) ?? []].flat(),
     ...asked.flat(),
   ];
   const plan = planDrill({ facts, checks: shown.health.checks, forecast, obstacles, warnings }, request);

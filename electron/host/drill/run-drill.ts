@@ -101,6 +101,9 @@ async function makeFault(ports: DrillPorts, planned: Drill, running: Running): P
   const note = formatNote({ purpose: `${plan.title} for at most ${plan.blockS} s`, commands: [] });
   // The time is stored first, so that the next start of the app looks for the fault in the logs.
   ports.save({ faultMs: Date.now() });
+  // Other computers must expect the fault before they see it.
+  const refusal = await context.operations.lock.take(id);
+  if (refusal !== null) throw new Error(refusal);
   const failures = await runOnNodes(
     ports,
     plan.before.nodes.map(({ name }) => {

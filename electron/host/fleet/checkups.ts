@@ -131,7 +131,14 @@ export class Checkups {
       [name, state, hasReported, inStandby, fault].join(),
     );
     const ended = this.#ports.operations().map((one) => (one.clusterId === id ? (one.endedMs ?? 0) : 0));
-    const ring = [ringId, configVersion, facts.quorum.quorate, facts.qdeviceAway, facts.underWay.length];
+    const ring = [
+      ringId,
+      configVersion,
+      facts.quorum.quorate,
+      facts.qdeviceAway,
+      facts.underWay.length,
+      facts.operation?.id,
+    ];
     return JSON.stringify([
       ring,
       nodes,
@@ -145,7 +152,7 @@ export class Checkups {
   /** In the middle of a change the nodes differ on purpose. */
   #isChanging({ facts, id }: ClusterState): boolean {
     const isAtWork = this.#ports.operations().some((view) => view.clusterId === id && changesNodes(view));
-    return isAtWork || facts.underWay.length > 0;
+    return isAtWork || facts.underWay.length > 0 || facts.operation !== undefined;
   }
 
   #lookIn(ms: number): void {

@@ -72,11 +72,15 @@ export function withCheckup<State extends ClusterState>(
   const ofNodes = cluster.health.causes.filter(({ isFromNode }) => isFromNode);
   return {
     ...cluster,
-    ...(diagnosis && {
-      diagnosis,
-      members: cluster.members.map((member) => withDiagnosedPorts(member, diagnosis.causes)),
-      facts: { ...cluster.facts, nodes: cluster.facts.nodes.map((node) => withDiagnosedPorts(node, diagnosis.causes)) },
-    }),
+    ...(diagnosis &&
+      !cluster.isShutDown && {
+        diagnosis,
+        members: cluster.members.map((member) => withDiagnosedPorts(member, diagnosis.causes)),
+        facts: {
+          ...cluster.facts,
+          nodes: cluster.facts.nodes.map((node) => withDiagnosedPorts(node, diagnosis.causes)),
+        },
+      }),
     checkup: { ...checkup, last: checkup.last && { ...checkup.last, news: stored } },
     health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...ofNodes, ...news]),
   };
@@ -226,7 +230,24 @@ export function clusterView(
     adopted: null,
   };
   const trial = confTrial(view, reachable, previous?.trial ?? null, nowMs);
-  return trial === null ? view : { ...view, trial };
+  return withShutdown(trial === null ? view : { ...view, trial });
+}
+
+/** While a shutdown explains the state of the cluster, its nodes are off or changing, and have no trouble. */
+function withShutdown(view: ClusterState): ClusterState {
+  const { facts, health, members, reportedBy } = view;
+  const expects = facts.operation?.expects;
+  if (expects?.kind !== 'shutdown' || !health.isSound) return view;
+  const why = expects.phase === 'starting' && { why: 'Waiting for it to boot.' };
+  const calm = ({ findings: _findings, ...member }: ClusterMember): ClusterMember => {
+    const { isOut, responds } = member.status;
+    const isAway = isOut && reportedBy !== null && expects.nodes.includes(member.name);
+    const status = responds
+      ? ({ state: 'changing', isOut: true } as const)
+      : ({ state: 'off', isOut: true, ...why } as const);
+    return { ...member, trouble: null, ...(isAway && { status }) };
+  };
+  return { ...view, isShutDown: true, members: members.map(calm) };
 }
 
 function toHostEntry(

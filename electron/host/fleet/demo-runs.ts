@@ -149,9 +149,9 @@ const isSettled = ({ apply, firewallChange, health, members, trial }: ClusterSta
   members.every(({ changing, maintenanceMs }) => changing === undefined && maintenanceMs === null);
 
 /** A change counts when it is kept: while it is on trial, its operation is done too. */
-function stepOf({ guests, isKept, kind }: OperationView): DemoStep | null {
-  if (kind === 'apply-conf' && isKept === true) return 'change';
-  if (kind === 'apply-firewall' && isKept === true) return 'firewall';
+function stepOf({ guests, kind, outcome }: OperationView): DemoStep | null {
+  if (kind === 'apply-conf' && outcome === 'kept') return 'change';
+  if (kind === 'apply-firewall' && outcome === 'kept') return 'firewall';
   if (guests?.doing === 'move' || guests?.doing === 'spread') return 'migrate';
   if (kind === 'repair') return 'repair';
   return kind === 'join' ? 'grow' : kind === 'test-network' ? 'network' : null;

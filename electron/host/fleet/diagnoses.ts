@@ -148,7 +148,9 @@ export class Diagnoses {
 
   /** In the middle of a change the nodes differ on purpose, and a trial rolls back by itself. Corosync 2 has no repair. */
   #mayRun({ adopted, facts, id, reportedBy, trial }: ClusterState): boolean {
-    const isAtWork = this.#ports.operations().some((view) => view.clusterId === id && changesNodes(view));
+    const isAtWork =
+      this.#ports.operations().some((view) => view.clusterId === id && changesNodes(view)) ||
+      (facts.operation !== undefined && facts.operation.admitsRepair !== true);
     // Without quorum, a change that the nodes report may never end.
     const isUnderWay =
       trial === undefined ? facts.underWay.length > 0 && facts.quorum.quorate : trial.phase !== 'stalled';

@@ -273,6 +273,14 @@ export class Fleet {
     return hosts.sort((a, b) => Number(b.id === reportedBy) - Number(a.id === reportedBy));
   }
 
+  /** The hosts of a cluster that have a shell of their own, in the order of their node IDs. Empty for an unknown cluster. */
+  shellMembers(clusterId: string): RemoteHost[] {
+    const members = this.clusters().find(({ id }) => id === clusterId)?.members ?? [];
+    return members
+      .flatMap(({ hostId }) => this.#hosts.get(hostId ?? '') ?? [])
+      .filter(({ watcher }) => watcher !== null);
+  }
+
   #ofCluster(clusterId: string): RemoteHost[] {
     return [...this.#hosts.values()].filter((host) => this.#clusters.clusterOf(host.id) === clusterId);
   }

@@ -127,6 +127,7 @@ const STEADY_FACTS = [
   'sbd',
   'standby',
   'trial',
+  'operationMark',
 ] as const;
 
 /** The same for what the shell has read. */
@@ -136,7 +137,7 @@ export function newsInObservation(observation: Observation): string {
   const links = status?.links.map(({ connected, link, peer }) => [link, peer, connected]);
   const ha = JSON.stringify(valueOf(proxmoxHa), (key, value: unknown) => (key === 'timestamp' ? undefined : value));
   const ages = STEADY_FACTS.map((name) => observation[name]).map((fact) =>
-    fact.state === 'known' ? fact.sinceMs : fact.state,
+    fact?.state === 'known' ? fact.sinceMs : fact?.state,
   );
   return JSON.stringify([ages, engine.state, status && { ...status, links }, ha]);
 }

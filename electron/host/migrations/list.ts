@@ -7,6 +7,7 @@ import { withoutFullStop } from '../../../agent/core/typography.ts';
 import { reasonOf } from '../saving.ts';
 import { takeOver } from './former-folders.ts';
 import { migrateHosts } from './hosts-format-1.ts';
+import { migrateDrills, migrateRollingRuns, migrateShutdowns } from './operation-records.ts';
 
 /** May return sentences about the data that it could not migrate. */
 type Migration = (directory: string, formerFolders: readonly string[]) => readonly string[] | undefined;
@@ -14,6 +15,9 @@ type Migration = (directory: string, formerFolders: readonly string[]) => readon
 const MIGRATIONS: readonly Migration[] = [
   migrateHosts,
   (directory, formerFolders) => formerFolders.flatMap((folder) => takeOver(folder, directory)),
+  migrateDrills,
+  migrateRollingRuns,
+  migrateShutdowns,
 ];
 
 /** Returns a sentence for each failure. A migration that has failed is tried again at the next start. */

@@ -10,6 +10,8 @@ import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, RollingView } from '../api.ts';
 import { author } from '../author.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import type { Operations } from '../operations.ts';
+import { planOperation } from './app-led.ts';
 
 interface Entry {
   run: Run | null;
@@ -33,10 +35,12 @@ export function whyNoLeader({
 
 export class NodeLedRuns {
   readonly #fleet: Fleet;
+  readonly #operations: Operations;
   readonly #changed: () => void;
   readonly #entries = new Map<string, Entry>();
 
-  constructor(fleet: Fleet, changed: () => void) {
+  constructor(fleet: Fleet, operations: Operations, changed: () => void) {
+    this.#operations = operations;
     this.#fleet = fleet;
     this.#changed = changed;
   }
@@ -58,14 +62,20 @@ export class NodeLedRuns {
     if (path === '' || path === RUN_FILE) void this.#read(clusterId);
   }
 
-  plan(clusterId: string, request: RollingRequest): Promise<RollingPlan> {
+  async plan(clusterId: string, request: RollingRequest): Promise<RollingPlan> {
+    const refusal = await this.#operations.lock.findRefusal(clusterId);
+    if (refusal !== null) throw new Error(refusal);
     return this.#agent(clusterId).planRolling(request);
   }
 
   async begin(clusterId: string, request: RollingRequest): Promise<RollingPlan> {
-    const { plan } = await this.#agent(clusterId).beginRolling(request, author());
+    const begun = Promise.withResolvers<RollingPlan>();
+    // Once the run has begun, the agents refuse other changes by themselves.
+    await this.#operations.begin(planOperation(clusterId, request), async () =>
+      begun.resolve((await this.#agent(clusterId).beginRolling(request, author())).plan),
+    );
     await this.#read(clusterId);
-    return plan;
+    return begun.promise;
   }
 
   async resume(clusterId: string, asked: Resumption): Promise<void> {

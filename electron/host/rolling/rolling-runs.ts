@@ -30,7 +30,8 @@ export class RollingRuns {
   constructor(ports: AppLedPorts & { readonly fleet: Fleet }) {
     this.#fleet = ports.fleet;
     this.#byApp = new AppLedRuns(ports);
-    this.#byNodes = new NodeLedRuns(ports.fleet, ports.changed);
+    this.#byNodes = new NodeLedRuns(ports.fleet, ports.operations, ports.changed);
+    ports.operations.setFollower('rolling', this.#byApp);
   }
 
   of(clusterId: string): AppLedRuns | NodeLedRuns {
@@ -44,11 +45,8 @@ export class RollingRuns {
   addTo(cluster: ClusterView): ClusterView {
     const view = this.#of(cluster).viewOf(cluster);
     this.#inTurn.delete(cluster.id);
-    // Our agents report their own run as a change that is under way.
-    const held = this.#whyHeld(cluster);
-    const facts = held === null ? cluster.facts : { ...cluster.facts, underWay: [...cluster.facts.underWay, held] };
-    const rollingFault = cluster.capabilities.rollingBy === null ? null : this.#of(cluster).faultOf(cluster);
-    if (rollingFault !== null) return { ...cluster, facts, rollingFault };
+    const rollingFault = this.#byNodes.faultOf(cluster);
+    if (rollingFault !== null) return { ...cluster, rollingFault };
     if (view === null) return cluster;
     const { run } = view;
     const hostId = cluster.members.find(({ name }) => name === run.turn?.node)?.hostId ?? null;
@@ -62,7 +60,6 @@ export class RollingRuns {
     const isSettling = isTroubled && Date.now() - sinceMs < SETTLE_MS;
     return {
       ...cluster,
-      facts,
       rolling: {
         ...view,
         isSettling,
@@ -82,16 +79,6 @@ export class RollingRuns {
 
   mustStay(hostId: string): boolean {
     return [...this.#inTurn.values()].some((one) => one.hostId === hostId && one.words === null);
-  }
-
-  /** Says why other changes must wait while the app leads a run on this cluster. Our agents block them by themselves. */
-  whyHeld(id: string): string | null {
-    const cluster = this.#fleet.clusters().find((one) => one.id === id);
-    return cluster === undefined ? null : this.#whyHeld(cluster);
-  }
-
-  #whyHeld(cluster: ClusterView): string | null {
-    return cluster.capabilities.rollingBy === 'app' ? this.#byApp.whyHeld(cluster) : null;
   }
 
   /** Resolves to a sentence. */
@@ -114,9 +101,5 @@ export class RollingRuns {
 
   treeChanged(clusterId: string, path: string): void {
     this.#byNodes.treeChanged(clusterId, path);
-  }
-
-  close(): void {
-    this.#byApp.close();
   }
 }

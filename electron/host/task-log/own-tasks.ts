@@ -21,8 +21,8 @@ interface OwnTaskPorts {
   warn(message: string): void;
 }
 
-/** Operations that are not recorded here: applies are in their own history, and a network test changes nothing. */
-const WITHOUT: ReadonlySet<OperationKind> = new Set(['apply-conf', 'test-network']);
+/** Operations that are not recorded here: applies are in their own history, a rolling run notes itself, and a network test changes nothing. */
+const WITHOUT: ReadonlySet<OperationKind> = new Set(['apply-conf', 'rolling', 'test-network']);
 
 export class OwnTasks {
   readonly #ports: OwnTaskPorts;

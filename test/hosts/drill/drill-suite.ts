@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Drill, DrillRequest, Fault } from '../../../agent/core/drill/drill.ts';
 import { listRows } from '../../../agent/core/drill/rows.ts';
+import { MARK_DIRECTORY } from '../../../agent/core/read-host/observation/read-operation-mark.ts';
 import { until } from '../../../agent/os/wait.ts';
+import { askMayStop } from '../../../electron/command/may-stop.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { appOn, appWith } from '../app-on-host.ts';
@@ -103,10 +105,13 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
     /** `onStep` gets each new sentence on what the drill waits for. */
     async function finish(killsApp: boolean, onStep?: (drill: Drill) => Promise<unknown>): Promise<Drill> {
       let seen: string | null = null;
+      let alarm: string | undefined;
       const killedAt = new Set<string | null>();
       const hasEnded = async (): Promise<boolean> => {
         const drill = find()?.drill?.last;
         if (drill?.outcome) return true;
+        const { headline, isSound = true } = find()?.health ?? {};
+        if (!isSound && headline !== alarm) log(`alarm: ${(alarm = headline)}`);
         if (drill === undefined || drill.waitsFor === seen) return false;
         log((seen = drill.waitsFor) ?? '');
         await onStep?.(drill);
@@ -236,6 +241,32 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           }
           await assertClean();
           assert.ok(await until(async () => !(await hasLinkDown()), 15_000, 300));
+        },
+      ],
+      colleagues: [
+        'of two commands with their own settings only one drills, and every other computer names that drill',
+        async () => {
+          const users = ['0', '1'].map((link) => ({ link, user: createUser(rig.lab, rig.nodes) }));
+          const target = [rig.nodes[0]?.address ?? '', '--timeout', '150'];
+          const namesDrill = /"Failure drill: Block link \d on all nodes" is in progress, started by \S+@/;
+          try {
+            const drills = users.map(({ link, user }) => user.start('drill', ...target, '--link', link, '--yes'));
+            const loser = await Promise.race(drills.map(({ ended }) => ended));
+            assert.equal(loser.code, 2, loser.all);
+            assert.match(loser.stderr, namesDrill);
+            assert.ok(await until(() => view().facts.linksDown.length === rig.nodes.length, 25_000, 100));
+            assert.ok(await until(() => view().health.label === 'Failure drill', 5000, 100), view().health.headline);
+            await assert.rejects(app.api.planShutdown(view().id, { killAfterS: null }), namesDrill);
+            const mayStop = await askMayStop(app, view().id, [1]);
+            assert.equal(mayStop.answer, 'no');
+            assert.match(mayStop.findings.map(({ message }) => message).join(), namesDrill);
+            const codes = await Promise.all(drills.map(async ({ ended }) => (await ended).code));
+            assert.deepEqual(new Set(codes), new Set([0, 2]));
+            assert.equal((await onAll(`cat ${MARK_DIRECTORY}/*`)).join(''), '');
+          } finally {
+            for (const { user } of users) user.remove();
+          }
+          await assertClean();
         },
       ],
       isolate: [
@@ -381,5 +412,5 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
   });
 }
 
-export const CASES_WITH_WATCHDOG = ['isolate', 'power', 'stop', 'command', 'link', 'qdevice'];
+export const CASES_WITH_WATCHDOG = ['isolate', 'power', 'stop', 'command', 'colleagues', 'link', 'qdevice'];
 export const CASES_WITH_DEVICE = [...CASES_WITH_WATCHDOG, 'broken-fence'];

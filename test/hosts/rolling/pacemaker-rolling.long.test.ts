@@ -79,11 +79,11 @@ describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
     assert.ok((await app.api.beginRolling(id, { ...UPDATE, shutDown: ['dongle'] })).isPossible);
     await untilRunIn(app, 'the update', ({ waitsFor }) => waitsFor === 'hp1 is installing updates.');
     assert.deepEqual(await places(), ['dummy hp2', 'dongle ']);
-    await assert.rejects(app.api.removeNodes(id, [2], false), /is running a rolling update of the nodes/);
+    await assert.rejects(app.api.removeNodes(id, [2], false), /"Rolling update" is in progress, started by /);
     const other = await appOn(lab, join(settings, 'colleague'));
     try {
-      const { obstacles } = await other.api.planRolling(await findsPacemaker(other), UPDATE);
-      assert.match(obstacles.join(' '), /is running another rolling update/);
+      const planning = other.api.planRolling(await findsPacemaker(other), UPDATE);
+      await assert.rejects(planning, /"Rolling update" is in progress, started by /);
     } finally {
       other.close();
     }

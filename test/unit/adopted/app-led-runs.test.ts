@@ -6,13 +6,16 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import { look, type SeenClusters } from '../../../electron/attention.ts';
+import { Operations } from '../../../electron/host/operations.ts';
+import { OperationStore } from '../../../electron/host/operations/store.ts';
+import { settingsIn } from '../../../electron/host/settings-folder.ts';
 import { AppLedRuns } from '../../../electron/host/rolling/app-led.ts';
 import { observerOf, REQUEST } from '../../sim/rolling/runs.ts';
 import { World } from '../../sim/rolling/world.ts';
 
 /** The first app with format 1 wrote this fixture, just before the first migration of a simulated run. */
 const STORED = join(import.meta.dirname, '../../fixtures/formats/app-rolling-1');
-const CLUSTER = { id: 'a', name: 'virt', members: [{ hostId: 'host-2' }] };
+const CLUSTER = { id: 'a', name: 'virt' };
 const RESUME = { copyDisks: [], shutDown: [], leave: [], accepts: false, skipsNode: false };
 
 function appWith(context: TestContext, edit = (text: string) => text, refusal: string | null = null) {
@@ -22,37 +25,41 @@ function appWith(context: TestContext, edit = (text: string) => text, refusal: s
   writeFileSync(file, edit(readFileSync(file, 'utf8')));
   const world = new World({ nodes: 3 });
   world.add(100, 'pve1');
+  settingsIn(settingsDirectory);
+  const store = new OperationStore(settingsDirectory);
+  const operations = new Operations({ changed: () => undefined, store, resumes: true, findCluster: () => CLUSTER.id });
   const runs = new AppLedRuns({
-    settingsDirectory,
-    fleet: { cluster: () => CLUSTER, clusters: () => [CLUSTER], refusal: () => refusal },
+    operations,
+    fleet: { clusters: () => [CLUSTER], refusal: () => refusal },
     edgeOf: () => ({
       ...observerOf(world),
       act: async (action) => (world.begin(action), true),
-      release: async () => {},
     }),
-    whyLocked: () => null,
     noteTask: () => undefined,
     changed: () => undefined,
   });
+  operations.setFollower('rolling', runs);
+  void operations.advanceAll();
   context.after(() => {
-    runs.close();
+    operations.close();
     rmSync(settingsDirectory, { recursive: true });
   });
-  return { file, runs, world, view: () => runs.viewOf(CLUSTER) };
+  return { operations, runs, world, view: () => runs.viewOf(CLUSTER) };
 }
 
 const ledJustNow = (text: string): string => text.replace('"ledMs":0', `"ledMs":${Date.now()}`);
 const sees = async (holds: () => boolean): Promise<void> => assert.ok(await until(holds, 20_000), String(holds));
 
 test('a stored run goes on when the app is back soon', async (context) => {
-  const { runs, world } = appWith(context, ledJustNow);
+  const { operations, runs, world } = appWith(context, ledJustNow);
   await sees(() => world.actions.length > 0);
   assert.deepEqual(world.actions[0], { kind: 'migrate', node: 'pve1', vmid: 100, target: 'pve2' });
   await assert.rejects(runs.plan('a', REQUEST), /rolling reboot started by ann@pve1 has not finished/);
+  assert.match(operations.lock.whyHeld('a') ?? '', /"Rolling reboot" is in progress, started by ann@pve1/);
 });
 
 test('after more than an hour it asks first, and the tray tells that once', async (context) => {
-  const { runs, view, world } = appWith(context);
+  const { operations, runs, view, world } = appWith(context);
   let seen: SeenClusters = new Map();
   const news = (): string[] => {
     const health = { level: 'good', alarm: [], isSound: true, risks: [] } as const;
@@ -71,7 +78,7 @@ test('after more than an hour it asks first, and the tray tells that once', asyn
     news().join(),
     /^The rolling reboot is paused\. The app has not been connected to the cluster for over an hour/,
   );
-  assert.deepEqual([news(), world.actions.length, runs.whyHeld(CLUSTER)], [[], 0, null]);
+  assert.deepEqual([news(), world.actions.length, operations.lock.whyHeld('a')], [[], 0, null]);
   await runs.resume('a', RESUME);
   await sees(() => world.actions.length > 0);
 });
@@ -82,32 +89,27 @@ test('it waits while the cluster is in read-only mode', async (context) => {
   assert.deepEqual(world.actions, []);
 });
 
-test('it belongs to no other cluster of that name', (context) => {
-  assert.equal(appWith(context).runs.viewOf({ ...CLUSTER, members: [{ hostId: 'host-9' }] }), null);
+test('a paused run lets another change in, and waits for it after it is resumed', async (context) => {
+  const { operations, runs, view, world } = appWith(context);
+  await sees(() => view()?.run.pause !== null);
+  const repair = Promise.withResolvers<void>();
+  const plan = {
+    kind: 'repair',
+    title: 'Repair',
+    result: '',
+    cancellable: false,
+    locks: ['a'],
+    clusterId: 'a',
+  } as const;
+  operations.start(plan, () => repair.promise);
+  await runs.resume('a', RESUME);
+  await sees(() => view()?.trouble?.startsWith('"Repair" is in progress') === true);
+  assert.equal(world.actions.length, 0);
+  repair.resolve();
+  await operations.advanceAll('rolling');
+  await sees(() => world.actions.length > 0);
 });
 
-test('a record that is damaged or newer holds changes and runs off until it is removed, and stays as it is', async (context) => {
-  const other = { ...CLUSTER, name: 'other' };
-  for (const [edit, isOfAll] of [
-    [(text: string) => text.slice(0, 99), true],
-    [(text: string) => text.replace('"format":1', '"format":2'), false],
-  ] as const) {
-    const { file, runs, view } = appWith(context, edit);
-    assert.equal(view(), null);
-    assert.match(
-      runs.whyHeld(CLUSTER) ?? '',
-      /may be in progress.*run\.json is damaged or was written by a newer version/,
-    );
-    assert.equal(runs.faultOf(other) !== null, isOfAll);
-    await assert.rejects(runs.plan('a', REQUEST), /may be in progress/);
-    assert.equal(readFileSync(file, 'utf8'), edit(readFileSync(join(STORED, 'rolling/run.json'), 'utf8')));
-    rmSync(file);
-    assert.equal(runs.whyHeld(CLUSTER), null);
-  }
-});
-
-test('the ended run of a newer app holds nothing off', (context) => {
-  const edit = (text: string): string =>
-    text.replace('"format":1', '"format":2').replace('"outcome":null', '"outcome":{}');
-  assert.equal(appWith(context, edit).runs.whyHeld(CLUSTER), null);
+test('it belongs to no other cluster', (context) => {
+  assert.equal(appWith(context).runs.viewOf({ id: 'other' }), null);
 });

@@ -73,7 +73,7 @@ test('an idle host is only checked for signs of a change, in one session', async
   assert.equal(isQuorateHost((await watcher.poll()).observation), true);
   assert.deepEqual(
     [host.sessions, host.asked.filter((name) => !name.endsWith('-signs'))],
-    [1, ['uptime', 'load', 'ha-node', 'trial-timer']],
+    [1, ['uptime', 'load', 'ha-node', 'operation-mark', 'trial-timer']],
   );
 });
 

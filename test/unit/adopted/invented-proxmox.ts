@@ -94,7 +94,7 @@ export class InventedProxmox {
       const answers = new Map(
         Object.entries(said).map(([key, text]) => [key, { kind: 'said', code: 0, text } as const]),
       );
-      return own.ok ? [[name, facts.readProxmoxNode({ answers, node: own.value, rivals: [] })] as const] : [];
+      return own.ok ? [[name, facts.readProxmoxNode({ answers, node: own.value })] as const] : [];
     });
     this.look = { state, nodes: new Map(nodes) };
     const seen = nodes.map(([name, own]) => [name, ok(own.seen)] as const);

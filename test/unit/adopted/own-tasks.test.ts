@@ -42,10 +42,7 @@ const open = (): OwnTasks =>
 
 it('are those on clusters without our agent, and removals of the agent', async () => {
   const tasks = open();
-  const operations = new Operations(
-    () => undefined,
-    (view) => tasks.begin(view),
-  );
+  const operations = new Operations({ changed: () => undefined, begun: (view) => tasks.begin(view) });
   const plan = { title: 'Join', result: 'It is a member.', cancellable: false };
   operations.start({ ...plan, kind: 'join', clusterId: 'proxmox', locks: ['a'] }, async () => undefined);
   operations.start({ ...plan, kind: 'join', clusterId: 'ours', locks: ['b'] }, async () => undefined);

@@ -38,7 +38,7 @@ function lookAt(play: Play, conf: string, replication = '') {
       bridges: name === 'pve3' ? 'lo\nvmbr0\n' : 'lo\nvmbr0\nvmbr1\n',
     };
     const answers = new Map(Object.entries(said).map(([key, text]) => [key, { kind: 'said', code: 0, text } as const]));
-    return [name, facts.readProxmoxNode({ answers, node: IDLE, rivals: [] })] as const;
+    return [name, facts.readProxmoxNode({ answers, node: IDLE })] as const;
   });
   const look = { state, nodes: new Map(nodes) };
   const guest = state.guests[0] ?? assert.fail('the play has no guest');

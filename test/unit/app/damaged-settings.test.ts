@@ -41,18 +41,10 @@ async function openWindow(directory: string, dismisses = false): Promise<readonl
 
 const readCopy = (notice = ''): string => readFileSync(/A copy is kept as (\S+)\./.exec(notice)?.[1] ?? '', 'utf8');
 
-const VERSIONED = ['hosts', 'secrets', 'off-nodes', 'moving-hosts', 'acknowledged', 'shutdowns'].map(
+const VERSIONED = ['hosts', 'secrets', 'off-nodes', 'moving-hosts', 'acknowledged', 'clusters'].map(
   (name) => `${name}.json`,
 );
-const DOCUMENTS = [
-  ...VERSIONED,
-  'tray.json',
-  'recent-files.json',
-  'window.json',
-  'browser-port',
-  'drills/a1.json',
-  'rolling/a1.json',
-];
+const DOCUMENTS = [...VERSIONED, 'tray.json', 'recent-files.json', 'window.json', 'browser-port', 'operations/a1.json'];
 const LINE_FILES = ['known_hosts', 'commands.jsonl', 'adopted-applies.jsonl', 'tasks/2026.jsonl', 'shutdown-keys/a1'];
 
 test('the window names each damaged document and its copy at every start, until that is dismissed', async () => {
@@ -108,18 +100,18 @@ test('a file that cannot be read is named, and no save replaces it', async () =>
   const directory = makeFolder();
   for (const name of [...DOCUMENTS, ...LINE_FILES]) mkdirSync(join(directory, name), { recursive: true });
   const notices = await openWindow(directory, true);
-  assert.equal(notices.filter((notice) => /cannot be read: .* left as it is\.$/.test(notice)).length, 17);
+  assert.equal(notices.filter((notice) => /cannot be read: .* left as it is\.$/.test(notice)).length, 16);
   assert.throws(() => saveSettings(directory, EMPTY, EMPTY), /is unchanged: it cannot be read/);
   assert.throws(() => new TraySetting(directory).set(true), /is unchanged: it cannot be read/);
   assert.ok(statSync(join(directory, 'hosts.json')).isDirectory());
 });
 
 test('a folder that cannot be read is named, and the app starts', async () => {
-  const directory = makeFolder({ drills: '', rolling: '', tasks: '' });
+  const directory = makeFolder({ operations: '', tasks: '' });
   const notices = await openWindow(directory);
   assert.deepEqual(
     notices.map((notice) => /(\w+) cannot be read/.exec(notice)?.[1]),
-    ['tasks', 'drills', 'rolling'],
+    ['tasks', 'operations'],
   );
 });
 

@@ -143,7 +143,7 @@ describe('operations', () => {
   const pve1 = { where: 'pve1', hostId: 'h1' };
   const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   test('steps of agents are shown where they run, and the end settles them', async () => {
-    const operations = new Operations(() => undefined);
+    const operations = new Operations({ changed: () => undefined });
     let finish: () => void = () => undefined;
     const id = operations.start(plan, () => new Promise((resolve) => (finish = resolve)));
     operations.stepOfAgent(id, pve1, step);
@@ -165,13 +165,13 @@ describe('operations', () => {
     );
   });
   test('two operations on one cluster do not run at once', async () => {
-    const operations = new Operations(() => undefined);
+    const operations = new Operations({ changed: () => undefined });
     operations.start(plan, () => new Promise(() => undefined));
     assert.throws(() => operations.start({ ...plan, locks: ['c'] }, () => Promise.resolve()), /still running/);
     operations.start({ ...plan, locks: ['x'] }, () => Promise.resolve());
   });
   test('a cancelled operation is told, and ends as cancelled', async () => {
-    const operations = new Operations(() => undefined);
+    const operations = new Operations({ changed: () => undefined });
     const id = operations.start(
       plan,
       ({ signal }) =>

@@ -104,5 +104,5 @@ test('a second failure fails the drill and ends its block', async () => {
   assert.deepEqual(cluster().facts.linksDown, []);
   const { refusals } = await api.planDrill(cluster().id, toRequest({ kind: 'power', node: 'pve2' }));
   assert.ok(refusals.includes('The cluster would lose quorum.'), refusals.join());
-  assert.ok(!readdirSync(home).includes('drills'), 'the demo has left a record on the disk');
+  assert.ok(!readdirSync(home).includes('operations'), 'the demo has left a record on the disk');
 });

@@ -1,6 +1,7 @@
 /** An operation of the app raises no alarm on a healthy cluster, and hides no fault that it cannot have caused. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { ALL_EFFECTS } from '../../../agent/core/health/cluster/running-changes.ts';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
@@ -26,6 +27,16 @@ type Answers = Record<string, Answer | null>;
 /** The answers of db1, db2 and db3. Null for a host that is unreachable. */
 type Moment = readonly [Answers | null, Answers | null, Answers | null];
 
+const CHANGE = {
+  id: 'op1',
+  kind: 'repair',
+  title: 'Change',
+  author: 'ann@laptop',
+  effects: ALL_EFFECTS,
+  nodes: [],
+  isOwn: true,
+} as const;
+
 /** `changing`: the host that the operation changes; null without an operation. */
 function assess(moment: Moment, changing: string | null): ClusterState {
   const hosts = NAMES.map((name, index) => ({
@@ -45,7 +56,7 @@ function assess(moment: Moment, changing: string | null): ClusterState {
       : ({ kind: 'unreachable', reason: '', sinceMs: 0 } as const),
     changing: name === changing ? 'Change' : null,
   }));
-  const surroundings = { others: reports(false), operation: changing === null ? null : 'Change' };
+  const surroundings = { others: reports(false), operation: changing === null ? null : CHANGE };
   return clusterView('payroll', 'payroll', reports(true), known, null, 0, surroundings) ?? assert.fail();
 }
 

@@ -117,10 +117,10 @@ describe('a stopped service', () => {
 
   test('is expected by the operations that restart every node, and by no other', () => {
     const errorsDuring = (kind: OperationKind): string[] => {
-      const operations = new Operations(() => undefined);
+      const operations = new Operations({ changed: () => undefined });
       const plan = { kind, title: kind, result: '', cancellable: false, locks: [], clusterId: 'payroll' };
       operations.start(plan, () => new Promise(() => undefined));
-      return errorsOf(assess(WITHOUT_PACEMAKER, {}, null, operations.changingCluster('payroll') ?? {}));
+      return errorsOf(assess(WITHOUT_PACEMAKER, {}, null, operations.changingCluster('payroll')));
     };
     assert.deepEqual(errorsDuring('repair'), []);
     for (const kind of ['join', 'add-qdevice', 'apply-firewall', 'change-storage'] as const)

@@ -14,7 +14,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { OperationKind, OperationView } from '../../../electron/host/api.ts';
 import { checkWorkloads } from '../../../electron/host/drivers/check-workloads.ts';
 import { readBootGuests } from '../../../electron/host/drivers/proxmox/boot-guests.ts';
-import { Operations } from '../../../electron/host/operations.ts';
+import { Operations, type Running } from '../../../electron/host/operations.ts';
 import { partition } from '../adopted/recorded-cluster.ts';
 import { SimulatedCluster } from '../repair/simulated-cluster.ts';
 import { haFiles, manager, on, read, type Scene } from './proxmox-scenes.ts';
@@ -145,16 +145,14 @@ describe('the missing workloads', () => {
 
 describe('an operation', () => {
   /** The cluster is healthy at the start, and then in the state of `now`. */
-  function start(kind: OperationKind, now: Assessment, work = () => Promise.resolve()) {
+  function start(kind: OperationKind, now: Assessment, work = (_: Running) => Promise.resolve()) {
     const cluster = { now: onProxmox() };
     const reader = { recall: () => cluster.now, assess: async () => cluster.now, listGuests: async () => null };
     const waits = { pacemakerMs: 0, proxmoxMs: 5000, unreadMs: 0, pollMs: 1 };
-    const operations = new Operations(
-      () => undefined,
-      undefined,
-      undefined,
-      (_, restores) => checkWorkloads(reader, restores, waits),
-    );
+    const operations = new Operations({
+      changed: () => undefined,
+      checkWorkloads: (_, restores) => checkWorkloads(reader, restores, waits),
+    });
     const words = { title: kind, result: 'It is complete.', incompleteResult: 'Its steps are done.' };
     const id = operations.start({ ...words, kind, cancellable: false, locks: ['c'], clusterId: 'c' }, work);
     cluster.now = now;
@@ -177,7 +175,7 @@ describe('an operation', () => {
   test('waits for a start without blocking other operations, and is complete then', async () => {
     const { cluster, ends, operations, reaches } = start('repair', withoutHaGuest({ state: 'started' }));
     await reaches(({ steps }) => steps.some(({ output }) => output.join().includes('vm:100')));
-    assert.deepEqual([operations.whyLocked('c'), operations.changingCluster('c')], [null, null]);
+    assert.deepEqual([operations.whyRunning('c'), operations.changingCluster('c').operation], [null, null]);
     cluster.now = onProxmox();
     const { isIncomplete, result } = await ends();
     assert.deepEqual([result, isIncomplete], ['It is complete.', undefined]);
@@ -204,9 +202,12 @@ describe('an operation', () => {
   });
 
   test('with a trial checks them after the trial', async () => {
-    const { ends, id, operations, reaches } = start('apply-conf', failed());
+    const { ends, id, operations, reaches } = start('apply-conf', failed(), async (running) =>
+      operations.amend(running.id, { trial: { kind: 'agent-firewall' } }),
+    );
+    operations.setFollower('trial', { advance: async () => null });
     assert.equal((await ends()).isIncomplete, undefined);
-    operations.endTrial(id, { state: 'done', result: 'It is kept.' });
+    await operations.end(id, { outcome: 'kept', result: 'It is kept.' });
     const { result } = await reaches(({ isIncomplete }) => isIncomplete === true);
     assert.match(result, /^It is kept\. vm:100 should be running/);
   });

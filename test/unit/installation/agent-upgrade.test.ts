@@ -160,7 +160,7 @@ test('a canceled upgrade finishes its node, begins no other, and resumes HA', as
 });
 
 test('an upgrade explains the absence of the node that it is at, and of no other', () => {
-  const operations = new Operations(() => undefined);
+  const operations = new Operations({ changed: () => undefined });
   const plan = { title: 'Upgrade', result: '', cancellable: true, locks: [], clusterId: 'prod' };
   operations.start({ ...plan, kind: 'upgrade-agents' }, ({ step }) => {
     const shown = { id: 'back', title: 'back', command: null, output: [] };

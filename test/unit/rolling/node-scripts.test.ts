@@ -1,25 +1,20 @@
 /** Runs the scripts of a run that the app leads in dash, with a folder in place of the node's /run and /etc. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Run } from '../../../agent/core/rolling/run.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
 import { pacemakerWorkloads } from '../../../electron/host/drivers/pacemaker/rolling.ts';
-import { nodeQuestions, readNode } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
+import { NODE_QUESTIONS, readNode } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
 import { CephNode } from '../ceph/ceph-node.ts';
 
 const inFolder = ({ root, shell }: CephNode, script: string): Promise<string> =>
   shell(script.replace(/(?<=[ =])\/(run|etc)\//g, `${root}/$1/`));
 
-test("a colleague's app reads the author CORP\\carl whole, and the reboot after it", async (context) => {
+test('a node whose reboot was ordered counts as rebooting', async (context) => {
   const node = new CephNode(context).write('run/ringmaster-rolling/reboot-ordered', '');
-  const look = async (led?: Run) => {
-    const questions = nodeQuestions(led).filter(({ name }) => name === 'marks');
-    const text = await inFolder(node, questions[0]?.command ?? '');
-    const read = readNode('pve1', new Map([['marks', { kind: 'said', code: 0, text }]]), questions);
-    return read.ok ? [read.value.rivals, read.value.node.isRebooting] : read.error;
-  };
-  assert.deepEqual(await look({ id: 'first', author: String.raw`CORP\carl` } as Run), [[], true]);
-  assert.deepEqual(await look(), [[String.raw`CORP\carl`], true]);
+  const questions = NODE_QUESTIONS.filter(({ name }) => name === 'marks');
+  const text = await inFolder(node, questions[0]?.command ?? '');
+  const read = readNode('pve1', new Map([['marks', { kind: 'said', code: 0, text }]]), questions);
+  assert.equal(read.ok && read.value.node.isRebooting, true);
 });
 
 test('the run starts the qdevice with Corosync and Pacemaker, where corosync.conf has one', async (context) => {

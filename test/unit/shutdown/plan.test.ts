@@ -1,14 +1,10 @@
 /** The plan of a cluster shutdown, and the words for its progress. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { readPacemakerStatus } from '../../../agent/core/pacemaker/status.ts';
 import { err, ok } from '../../../agent/core/result.ts';
 import { planFrom, type ShutdownFacts } from '../../../electron/host/drivers/shutdown/plan.ts';
 import { describeProgress } from '../../../electron/host/drivers/shutdown/progress.ts';
-import { ShutdownRecords } from '../../../electron/host/drivers/shutdown/records.ts';
 import { findEnd } from '../../../electron/host/drivers/shutdown/reports.ts';
 import { factsOf, nodeOf, recordOf, reportsOf, seenOf } from './facts.ts';
 
@@ -102,22 +98,4 @@ test('a kill and a failure before the power-off are named, and only what is miss
   assert.equal(describe(before).needsAttention, false);
   assert.match(describe(before).detail, /^Everything .* VM 100 was powered off\. pve1: "Set noout" failed\.$/);
   assert.ok(describe(`${before}\nFailed: Start VM 100`).needsAttention);
-});
-
-test('two apps share the records, and a damaged file is kept', (t) => {
-  const home = mkdtempSync(join(tmpdir(), 'ringmaster-shutdowns-'));
-  t.after(() => rmSync(home, { recursive: true }));
-  const open = () => new ShutdownRecords(home);
-  const first = open();
-  const second = open();
-  const other = { ...RECORD, id: 'b2' };
-  first.replace(RECORD, RECORD);
-  second.replace(other, other);
-  assert.deepEqual(open().all, [RECORD, other]);
-  writeFileSync(
-    join(home, 'shutdowns.json'),
-    JSON.stringify({ version: 1, shutdowns: [{ ...RECORD, directory: 'here' }] }),
-  );
-  assert.deepEqual(open().all, []);
-  assert.match(readdirSync(home).join(), /shutdowns\.json\.damaged-/);
 });

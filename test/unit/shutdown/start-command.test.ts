@@ -7,9 +7,9 @@ import { test, type TestContext } from 'node:test';
 import { createProgram } from '../../../electron/command/program.ts';
 import { startCluster } from '../../../electron/command/shutdown.ts';
 import type { BackendApi, Snapshot } from '../../../electron/host/api.ts';
-import { ShutdownRecords } from '../../../electron/host/drivers/shutdown/records.ts';
 import { Shutdowns } from '../../../electron/host/drivers/shutdown/shutdowns.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
+import { Operations } from '../../../electron/host/operations.ts';
 import { recordOf, rulesOf } from './facts.ts';
 
 const RULES = rulesOf(2, { flags: ['2Node', 'WaitForAll'] });
@@ -19,7 +19,6 @@ const RECORD = recordOf(1, { seen: 'off', needs: { kind: 'pacemaker', rules: RUL
 async function start(t: TestContext, args: readonly string[]) {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-start-'));
   t.after(() => rmSync(settings, { recursive: true }));
-  new ShutdownRecords(settings).replace(RECORD, RECORD);
   const write = t.mock.method(process.stderr, 'write', () => true);
   const readPrinted = (): string => write.mock.calls.map(({ arguments: [text] }) => String(text)).join('');
   const forced: string[] = [];
@@ -30,11 +29,22 @@ async function start(t: TestContext, args: readonly string[]) {
     return { code: 0, stdout: isOver ? 'done\nBooted' : 'starting quorum pve2\nWait for all nodes', stderr: '' };
   }
   const fleet = { links: () => links, clusters: () => [], refusal: () => null } as unknown as Fleet;
-  const shutdowns = new Shutdowns(settings, fleet, { changed: () => undefined, warn: assert.fail }, false);
+  const operations = new Operations({ changed: () => undefined });
+  const shutdowns = new Shutdowns(operations, fleet, { changed: () => undefined, warn: assert.fail }, false);
+  operations.setFollower('shutdown', shutdowns);
+  const plan = {
+    id: RECORD.id,
+    kind: 'shut-down-cluster',
+    title: '',
+    result: '',
+    cancellable: false,
+    locks: [],
+  } as const;
+  await operations.begin(plan, async () => operations.amend(RECORD.id, { shutdown: RECORD }));
   const polling = setInterval(() => void shutdowns.read(), 50);
   t.after(() => {
     clearInterval(polling);
-    shutdowns.close();
+    operations.close();
   });
   const api = {
     addHost: async (entry: object) =>

@@ -5,6 +5,7 @@ import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
 import { addFencingStories } from '../faults/fencing-story.ts';
 import { excuseOffNodes } from '../cluster/off-nodes.ts';
+import { excusePlannedFaults } from '../cluster/planned-faults.ts';
 import { isExpected } from '../cluster/running-changes.ts';
 import { ownFindings } from '../faults/reported-by-nodes.ts';
 import { withEntry, findFaults, CATALOGUE, entryOf, isInHeadline } from '../faults/catalogue.ts';
@@ -51,7 +52,8 @@ export function runChecks(facts: Facts): CheckedCluster {
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
-  const explained = addFencingStories(joinAbsences(nestEffects([...found, ...ofNodes]), facts), facts).map((cause) =>
+  const unplanned = excusePlannedFaults([...found, ...ofNodes], facts.cluster);
+  const explained = addFencingStories(joinAbsences(nestEffects(unplanned), facts), facts).map((cause) =>
     deferAdvice(markAverting(cause, facts), facts.cluster.contest),
   );
   const isListed = (candidate: Finding): boolean =>

@@ -10,13 +10,14 @@ import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
 import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
+import type { OperationMark } from '../observation/operation-mark.ts';
 import { armedWatchdogOf, mayUseWatchdogs } from '../observation/watchdog.ts';
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import type { Acknowledgement } from '../past-events.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import { findContest } from './contest.ts';
-import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
+import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { findKilledGuests, type KilledGuests } from './killed-guests.ts';
 import { listProxmoxNodes } from './live-nodes.ts';
@@ -33,17 +34,22 @@ import {
 import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { decidePorts } from './port-state.ts';
-import { ALL_EFFECTS, listReportedChanges, withoutOwnRestart } from './running-changes.ts';
+import {
+  findMarkedOperation,
+  listOperationChanges,
+  listReportedChanges,
+  withoutOwnRestart,
+} from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
 import { nameUnseenGuests } from './unseen-guests.ts';
 import { listRunningOutside } from './workloads.ts';
 
 export interface ClusterOperation {
-  /** The title of the operation by which the app is changing the cluster. */
-  readonly operation?: string | null;
-  /** What it does to every node; by default anything. It may do anything to the hosts whose entries are marked as changing. */
-  readonly operationEffects?: readonly ChangeEffect[];
+  /** The operation that the app's own records have for this cluster. */
+  readonly operation?: OperationMark | null;
+  /** The ids of all those records. They are more current than their marks on the nodes. */
+  readonly recordedIds?: readonly string[];
   /** The nodes that the administrator has marked as off on purpose, of any cluster. */
   readonly offMarks?: readonly MarkedNode[];
   /** The past events of this cluster that the administrator has acknowledged. */
@@ -81,8 +87,7 @@ export interface Assessment<R extends Reporter = Reporter> {
 export function assessCluster<Host extends ObservedHost>(
   observed: ObservedCluster<Host>,
 ): Assessment<Host & Reporter> | null {
-  const { entries, hosts, lastNodes = [], operation = null, others = [] } = observed;
-  const { operationEffects = ALL_EFFECTS, shownBefore = [] } = observed;
+  const { entries, hosts, lastNodes = [], others = [], recordedIds = [], shownBefore = [] } = observed;
   const reporters = withoutFormerNodes(listReporters(hosts));
   const live = reporters.filter(({ isLive }) => isLive);
   const found = findPartitions(live.length > 0 ? live : reporters);
@@ -93,7 +98,10 @@ export function assessCluster<Host extends ObservedHost>(
   const members = [...primary.status.members, ...omitted.map((node) => ({ ...node, state: 'absent' as const }))];
   const scene = { primary, partitions, reporters, others, entries: entries ?? [] };
   const unmarked = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
-  const nodes = withOffMarks(unmarked, scene, observed.offMarks ?? []);
+  const operation = observed.operation ?? findMarkedOperation(reporters, recordedIds);
+  const nodes = withOffMarks(unmarked, scene, observed.offMarks ?? []).map((node) =>
+    operation?.nodes.includes(node.name) === true ? { ...node, isChanging: true as const } : node,
+  );
   // A node that was removed, and is off, says what it said last.
   const listed = nodes.flatMap((node) => {
     const own = node.host && hostFacts(node.host, node.nodeId);
@@ -108,6 +116,7 @@ export function assessCluster<Host extends ObservedHost>(
   const facts: Facts = {
     cluster: {
       ...clusterFacts(scene, nodes),
+      ...(operation !== null && { operation }),
       ...(contest !== null && { contest }),
       ...(observed.isSimulated === true && { isSimulated: true }),
       ...(runningOutside.length > 0 && { runningOutside }),
@@ -120,10 +129,7 @@ export function assessCluster<Host extends ObservedHost>(
       isLive && !nodes.some(({ host }) => host?.id === id) ? observation : [],
     ),
     hasHostList: entries !== undefined,
-    changes: [
-      ...(operation === null ? [] : [{ title: operation, effects: operationEffects, nodes: null }]),
-      ...listReportedChanges(nodes),
-    ],
+    changes: [...listOperationChanges(operation), ...listReportedChanges(nodes)],
     acknowledged: [...(observed.acknowledged ?? []), ...(stored ?? [])],
     shownBefore,
   };

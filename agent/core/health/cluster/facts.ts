@@ -5,6 +5,7 @@ import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
 import type { EngineState, MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
+import type { OperationMark } from '../observation/operation-mark.ts';
 import type { Acknowledgement } from '../past-events.ts';
 import type { Contest } from './contest.ts';
 import type { KilledGuests } from './killed-guests.ts';
@@ -98,7 +99,9 @@ export interface ClusterFacts {
   readonly contest?: Contest;
   /** The QDevice of the cluster does not vote. */
   readonly qdeviceAway: boolean;
-  /** A sentence for each change of the cluster that is under way. */
+  /** The operation that an app or a command is running on the cluster, from any computer. */
+  readonly operation?: OperationMark;
+  /** A sentence for each change that the nodes carry out by themselves, such as a trial. */
   readonly underWay: readonly string[];
 }
 

@@ -5,12 +5,38 @@
 import type { Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
+import type { OperationMark } from '../observation/operation-mark.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import type { TrialState } from '../observation/trial-state.ts';
 import type { ChangeEffect, ClusterFacts, Facts, RunningChange } from './facts.ts';
+import type { ObservedHost } from './identify.ts';
 import type { AssessedNode } from './nodes.ts';
 
 export const ALL_EFFECTS: readonly ChangeEffect[] = ['files', 'membership', 'ha', 'restart'];
+
+/**
+ * Finds the operation of another computer in the marks on the nodes. A mark counts only on a host that responds, because only there
+ * does it expire. A shutdown is the exception: it explains why no host responds. `recordedIds`: the operations that this app has records of.
+ */
+export function findMarkedOperation(
+  hosts: readonly ObservedHost[],
+  recordedIds: readonly string[],
+): OperationMark | null {
+  const live = hosts.filter(({ isLive }) => isLive);
+  const mark = (live.length > 0 ? live : hosts)
+    .toSorted((a, b) => b.observation.atMs - a.observation.atMs)
+    .flatMap(({ observation }) => valueOf(observation.operationMark) ?? [])
+    .find(({ id }) => !recordedIds.includes(id));
+  if (mark === undefined || live.length > 0) return mark ?? null;
+  if (mark.expects?.kind !== 'shutdown' || mark.expects.phase !== 'stopping') return null;
+  const message = 'No node has responded since the cluster began to shut down.';
+  return { ...mark, admitsRepair: true, expects: { ...mark.expects, phase: 'off', message } };
+}
+
+export function listOperationChanges(operation: OperationMark | null): RunningChange[] {
+  const effects = ALL_EFFECTS.filter((effect) => operation?.effects.includes(effect));
+  return operation === null || effects.length === 0 ? [] : [{ title: operation.title, effects, nodes: null }];
+}
 
 /** Lists the changes that the hosts report, which also run without this app. */
 export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChange[] {

@@ -19,6 +19,7 @@ import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { GuestSupport, ResourceSupport, StartChecks } from './node-needs.ts';
 import type { Hold } from './hold.ts';
+import type { OperationMark } from './operation-mark.ts';
 import type {
   Constraints,
   FailureLog,
@@ -321,6 +322,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
 
   /** The apply or firewall change for which the app has started a rollback timer on this host. */
   readonly trial: Fact<TrialState>;
+  /** The operation that an app is running on this host's cluster. Only a shell collects it. */
+  readonly operationMark?: Fact<OperationMark>;
   /** An address change that has not ended on this host. Only a shell collects it. */
   readonly addressChange?: Fact<AddressChange>;
   /** Missing in older recordings. */

@@ -22,6 +22,7 @@ import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { PACEMAKER_QUESTIONS, type ScheduledQuestion } from './pacemaker-questions.ts';
 import { haFilesInterval, OUTCOME_QUESTIONS } from './outcomes.ts';
 import { RESOURCE_SUPPORT_SHELL, resourceSupportInterval } from './resource-support.ts';
+import { PRINT_MARK } from './read-operation-mark.ts';
 import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -82,6 +83,7 @@ export const CLOCK_QUESTIONS: readonly Question[] = [
   { name: 'uptime', isInline: true, command: 'read -r line < /proc/uptime && echo "$line"' },
   { name: 'load', isInline: true, command: LOAD_COUNTERS },
   { name: 'ha-node', isInline: true, command: haNodeShell(TRIAL_DIRECTORY) },
+  { name: 'operation-mark', isInline: true, command: PRINT_MARK },
   { name: 'trial-timer', isInline: true, command: TRIAL_TIMER },
 ];
 

@@ -48,6 +48,7 @@ import { findLinksInUse } from './link-traffic.ts';
 import { readOutcomes } from './outcomes.ts';
 import { LOCAL_PMXCFS } from './questions.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
+import { readOperationMark } from './read-operation-mark.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
 import { readHostSettings, readSbdDetails } from './settings.ts';
 
@@ -131,6 +132,7 @@ export function readObservation(
     hostSettings: read.fact('host-settings', readHostSettings),
     hold: read.fact('hold', readHold),
     ...(answers.has('kept-ring') && { keptRing: read.fact('kept-ring', (text) => text.trim()) }),
+    ...(answers.has('operation-mark') && { operationMark: read.fact('operation-mark', readOperationMark) }),
     cabling: read.fact('cabling', readCabling),
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),

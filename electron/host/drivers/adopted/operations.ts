@@ -5,7 +5,7 @@ import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
 import type { ApplyConfRequest, ConfPlan, PlannedCommands } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
-import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
+import { CONF_ON_TRIAL, putOnTrial } from '../follow-trial.ts';
 import { testLinks } from '../test-links.ts';
 import { applyAdopted, planAdoptedConf, prepareApply } from './apply.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
@@ -56,10 +56,9 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
       clusterId,
     },
     async ({ id, step, signal }) => {
-      const [earlier] = history.of(name);
-      const watch = { onStep: step, signal };
-      await applyAdopted(fleet, history, clusterId, { ...request, author: author() }, watch);
-      void followTrial(context, clusterId, id, () => Promise.resolve(history.of(name)), earlier?.id ?? null);
+      const apply = () =>
+        applyAdopted(fleet, history, clusterId, { ...request, author: author() }, { onStep: step, signal });
+      await putOnTrial(context, id, history.of(name), apply);
     },
   );
 }

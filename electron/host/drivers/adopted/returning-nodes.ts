@@ -75,8 +75,8 @@ export class ReturningNodes {
   }
 
   #finishIfDue(cluster: ClusterView, member: ClusterMember, record: OffRecord): void {
-    const { fleet, history, offMarks, operations } = this.#context;
-    const { adopted, apply, id, name, quorum, simulated } = cluster;
+    const { fleet, history, offMarks } = this.#context;
+    const { adopted, apply, facts, id, name, quorum, simulated } = cluster;
     const { hostId } = member;
     if (adopted === null || simulated === true || hostId === null) return;
     if (!fleet.host(hostId).adoptedLive) return void this.#tried.delete(hostId);
@@ -86,7 +86,7 @@ export class ReturningNodes {
     // The app finishes only its own changes. Repair handles all others, after a review.
     if (!history.of(name).some(({ fromVersion, outcome }) => fromVersion === record.version && outcome !== 'refused'))
       return;
-    if (!quorum.quorate || apply !== null || fleet.refusal(id) !== null || operations.whyLocked(id) !== null) return;
+    if (!quorum.quorate || apply !== null || fleet.refusal(id) !== null || facts.operation !== undefined) return;
     // finishChange fails unless the app has read every online node, and a failure is not retried. So wait for nodes that are still connecting.
     if (cluster.members.some((other) => this.#isBeingRead(other))) return;
     try {

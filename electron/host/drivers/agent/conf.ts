@@ -8,7 +8,7 @@ import { author } from '../../author.ts';
 import { openCapturedConf } from '../../captures/captured-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { DriverContext } from '../driver.ts';
-import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
+import { CONF_ON_TRIAL, isApplyingConf, putOnTrial } from '../follow-trial.ts';
 import { listOffMembers, whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 import { requireWorkingLinks, testLinks } from '../test-links.ts';
 import { agentOn, cancellable, memberOf } from './members.ts';
@@ -112,9 +112,6 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
   const { fleet, operations } = context;
   const { name } = fleet.cluster(clusterId);
   const member = memberOf(fleet, clusterId);
-  const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
-  // Read the history only when no trial is open: it has whole files, and the nodes report an open trial by themselves.
-  const ended = async (): Promise<EndedApply[]> => (fleet.cluster(clusterId).apply === null ? history() : []);
   return operations.start(
     {
       kind: 'apply-conf',
@@ -127,9 +124,9 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
     async (running) => {
       await checkOffMembers(fleet, clusterId, request.text);
       await requireWorkingLinks(fleet, clusterId, (await readRunning(fleet, clusterId)) ?? request.text, request);
-      const [earlier] = await history();
-      await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
-      void followTrial(context, clusterId, running.id, ended, earlier?.id ?? null);
+      await putOnTrial(context, running.id, await memberOf(fleet, clusterId).confHistory(), () =>
+        cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() })),
+      );
     },
   );
 }

@@ -1,9 +1,9 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { withoutFullStop } from '../../../../agent/core/typography.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
+import type { Ending } from '../../operations/record.ts';
 import type { DriverContext } from '../driver.ts';
 import { FIREWALL_ON_TRIAL, describeReach } from '../follow-trial.ts';
 import { cancellable, memberOf } from './members.ts';
@@ -41,38 +41,19 @@ export function applyFirewall(context: DriverContext, clusterId: string, change:
     async (running) => {
       const request = { ...change, author: author() };
       await cancellable(running, [member], () => member.applyFirewall(running.id, request));
-      void followTrial(context, clusterId, running.id, change.confirmWithinMs);
+      operations.amend(running.id, { trial: { kind: 'agent-firewall' } });
     },
   );
 }
 
-/** Waits for the end of the trial, and shows in the operation how it ended. */
-async function followTrial(
-  context: DriverContext,
-  clusterId: string,
-  operation: string,
-  withinMs: number,
-): Promise<void> {
-  for (const end = Date.now() + 2 * withinMs + 60_000; Date.now() < end;) {
-    await sleep(TRIAL_POLL_MS, undefined, { ref: false });
-    // No node may be reachable at this moment.
-    const ended = await firewallOf(context, clusterId).then(
-      ({ lastChange }) => lastChange,
-      () => null,
-    );
-    if (ended === null) continue;
-    const { by, outcome, reason } = ended;
-    context.operations.endTrial(
-      operation,
-      outcome === 'confirmed'
-        ? {
-            state: 'done',
-            result: `The new rules are kept on ${describeReach(context.fleet, clusterId)}. Confirmed by ${by}.`,
-          }
-        : { state: 'cancelled', error: `The previous rules were restored on all nodes: ${withoutFullStop(reason)}.` },
-    );
-    return;
-  }
+/** Resolves to null while the trial is open. */
+export async function readAgentFirewallEnd(context: DriverContext, clusterId: string): Promise<Ending | null> {
+  const { lastChange } = await firewallOf(context, clusterId);
+  if (lastChange === null) return null;
+  const { by, outcome, reason } = lastChange;
+  const result = `The new rules are kept on ${describeReach(context.fleet.cluster(clusterId))}. Confirmed by ${by}.`;
+  const error = `The previous rules were restored on all nodes: ${withoutFullStop(reason)}.`;
+  return outcome === 'confirmed' ? { result, outcome: 'kept' } : { state: 'cancelled', error, outcome: 'rolled-back' };
 }
 
 /**

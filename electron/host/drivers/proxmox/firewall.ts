@@ -110,10 +110,14 @@ export async function reaches(
 }
 
 /** Whether /etc/pve has the files of this trial. */
-export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [] }: TrialMeta): Promise<boolean> {
+export async function hasFilesOf(
+  fleet: Fleet,
+  clusterId: string,
+  files: readonly { readonly path: string; readonly after: string | null }[],
+): Promise<boolean> {
   const { name, reportedBy } = fleet.cluster(clusterId);
   if (reportedBy === null) throw new Error(noMemberReachable(name));
-  for (const { path, after } of firewall)
+  for (const { path, after } of files)
     if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
   return true;
 }

@@ -25,7 +25,6 @@ import { flagsAtBoot } from './start-needs.ts';
 
 interface Context extends DriverContext {
   readonly shutdowns: Shutdowns;
-  readonly rolling: { whyHeld(clusterId: string): string | null };
 }
 
 const QUESTION_S = 30;
@@ -42,10 +41,10 @@ async function readNode(fleet: Fleet, { hostId, name, nodeId }: ClusterMember): 
 }
 
 async function readFacts(context: Context, clusterId: string): Promise<ShutdownFacts> {
-  const { fleet, operations, rolling, shutdowns } = context;
+  const { fleet, operations } = context;
   const driver = driverOf(fleet.cluster(clusterId));
   const { kind, planDisarm } = requireFeature(driver, 'shutdown', () => fleet.cluster(clusterId).name);
-  const held = operations.whyLocked(clusterId) ?? rolling.whyHeld(clusterId) ?? shutdowns.whyOpen(clusterId);
+  const held = await operations.lock.findRefusal(clusterId);
   if (held !== null) throw new Error(held);
   await checkGate(fleet, clusterId, 'plan');
   const { engine, facts, members, name, quorum } = fleet.cluster(clusterId);
@@ -101,8 +100,9 @@ export async function beginShutdown(context: Context, clusterId: string, request
   const onAll = (work: (node: ShutdownNode) => Promise<void>): Promise<unknown> => Promise.all(nodes.map(work));
   return operations.start(
     {
+      id: order.id,
       kind: 'shut-down-cluster',
-      title: `Begin the shutdown of ${cluster}`,
+      title: `Shut down ${cluster}`,
       result: `The nodes of ${cluster} have taken over the shutdown.`,
       cancellable: false,
       locks: [clusterId],
@@ -123,7 +123,7 @@ export async function beginShutdown(context: Context, clusterId: string, request
           }),
         ),
       );
-      await procedure.step('start', () => {
+      await procedure.step('start', async () => {
         const recorded = nodes.map(({ hostId, name, nics, nodeId }) => ({
           hostId,
           host: fleet.host(hostId).entry,
@@ -133,6 +133,8 @@ export async function beginShutdown(context: Context, clusterId: string, request
         }));
         const needs = { kind, rules, offline };
         shutdowns.add({ id: order.id, cluster, directory, sinceMs: Date.now(), nodes: recorded, needs });
+        // Other computers must expect the shutdown before they see it.
+        await operations.lock.take(order.id);
         // The jobs change nothing until all of them run, and give up after two minutes.
         return onAll(({ hostId }) => startJob(fleet.host(hostId), directory));
       });

@@ -1,13 +1,8 @@
-/** Stores the cluster shutdowns that this app follows: shutdowns.json in the settings directory. The nodes do not need it. */
+/** The state of a cluster shutdown in the record of its operation. The nodes do not need it. */
 import * as z from 'zod';
 import type { Inferred } from '../../../../agent/core/inferred.ts';
 import { ENGINES } from '../../../../agent/core/quorum/engine-kind.ts';
-import { isOfDemo } from '../../fleet/demo-runs.ts';
 import { savedAddress } from '../../settings.ts';
-import { decodeJson } from '../../stores/formats.ts';
-import { readStore, updateStore, type Store } from '../../stores/store.ts';
-
-const VERSION = 1;
 
 const voter = z.object({ name: z.string(), nodeId: z.number(), votes: z.number() });
 
@@ -28,7 +23,7 @@ const needs = z.object({
   offline: z.array(z.union([node, z.object({ name: z.string() })])).readonly(),
 });
 
-const record = z.object({
+export const shutdownSchema = z.object({
   id: z.string(),
   cluster: z.string(),
   /** The directory of the job on each node. */
@@ -52,55 +47,8 @@ const record = z.object({
     })
     .optional(),
 });
-const file = z.object({ version: z.literal(VERSION), shutdowns: z.array(record) });
 
-export const SHUTDOWNS: Store<z.infer<typeof file>> = {
-  name: 'shutdowns.json',
-  loss: 'A cluster that was shut down may have to be powered on by hand. The nodes do not need the file.',
-  decode: decodeJson(file, VERSION),
-};
-
-export type ShutdownRecord = Inferred<typeof record>;
+export type ShutdownRecord = Inferred<typeof shutdownSchema>;
 
 export const listOfflineHosts = ({ needs }: ShutdownRecord): Inferred<typeof node>[] =>
   (needs?.offline ?? []).filter((known) => 'host' in known);
-
-const isDemo = ({ nodes }: ShutdownRecord): boolean => nodes.some(({ hostId }) => isOfDemo(hostId));
-
-export class ShutdownRecords {
-  readonly #directory: string;
-  #stored: readonly ShutdownRecord[] = [];
-  #ofDemo: readonly ShutdownRecord[] = [];
-
-  constructor(directory: string) {
-    this.#directory = directory;
-    this.reload();
-  }
-
-  get all(): ShutdownRecord[] {
-    return [...this.#stored, ...this.#ofDemo];
-  }
-
-  /** The command line and the app may share the file. */
-  reload(): void {
-    const { fault, value } = readStore(this.#directory, SHUTDOWNS);
-    if (value !== null || fault === null) this.#stored = value?.shutdowns ?? [];
-  }
-
-  /** Throws a sentence, and then nothing has changed. */
-  replace(known: ShutdownRecord, next: ShutdownRecord | null): void {
-    const change = (records: readonly ShutdownRecord[]): ShutdownRecord[] => [
-      ...records.filter(({ id }) => id !== known.id),
-      ...(next === null ? [] : [next]),
-    ];
-    if (isDemo(known)) {
-      this.#ofDemo = change(this.#ofDemo);
-      return;
-    }
-    updateStore(this.#directory, SHUTDOWNS, ({ fault, value }) => ({
-      version: VERSION,
-      shutdowns: change(value?.shutdowns ?? (fault === null ? [] : this.#stored)),
-    }));
-    this.reload();
-  }
-}

@@ -1,15 +1,18 @@
-/** Follows the jobs of cluster shutdowns, passes the administrator's answers on, and keeps the app calm meanwhile. */
+/** Follows the jobs of cluster shutdowns, and passes the administrator's answers on. */
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
-import type { ClusterView, HostAddress, ShutdownAnswer, ShutdownView } from '../../api.ts';
+import type { ShutdownAnswer, ShutdownView } from '../../api.ts';
 import { runChange, runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { Follower, Operations } from '../../operations.ts';
+import { routeOf } from '../../operations/former-cluster.ts';
+import type { Ending } from '../../operations/record.ts';
 import { connectTo, retryRefusedLogins } from '../adopted/membership/node-job.ts';
 import { wakeIfPossible } from '../off-nodes/wake.ts';
 import { describeProgress } from './progress.ts';
-import { listOfflineHosts, ShutdownRecords, type ShutdownRecord } from './records.ts';
+import { listOfflineHosts, type ShutdownRecord } from './records.ts';
 import { findEnd, formatReportScript, listAwaited, readReport } from './reports.ts';
 import type { JobReports, Sightings } from './reports.ts';
 import { formatForceQuorum, formatJoin, JOINING_UNITS, startWithout } from './start-needs.ts';
@@ -17,18 +20,18 @@ import { findLargestPart, listIdle } from './start-waits.ts';
 import { advanceSeen, PowerOffWatch } from './power-off-watch.ts';
 import { sendWakePackets } from './wake-packets.ts';
 
-const POLL_MS = 2000;
+const POLL_MS = 1000;
 const ASK_MS = 15_000;
 const JOIN_MS = 120_000;
 /** An app that has just started connects to some nodes later than to others. */
 const SILENT_MS = 30_000;
 
-/** The app is calm in these phases. */
-const LABELS: Partial<Record<ShutdownView['phase'], string>> = {
-  stopping: 'Shutting down',
-  undoing: 'Starting',
-  off: 'Shut down',
-  starting: 'Starting',
+/** The nodes are expected to be out in these phases. */
+const PLANNED_PHASES: Partial<Record<ShutdownView['phase'], 'stopping' | 'off' | 'starting'>> = {
+  stopping: 'stopping',
+  undoing: 'starting',
+  off: 'off',
+  starting: 'starting',
 };
 
 interface Listeners {
@@ -40,13 +43,18 @@ type Node = Omit<ShutdownRecord['nodes'][number], 'nics'>;
 
 const NOTHING_SEEN: Sightings = { reports: new Map(), absent: new Map(), lingering: [] };
 
-const routeOf = ({ address, jump, port }: HostAddress): string => [address, port, jump].join();
+const toEnding = (end: ShutdownRecord['end']): Ending | null =>
+  end === undefined
+    ? null
+    : { outcome: end.failures.length > 0 ? 'failed' : end.phase === 'started' ? 'done' : 'cancelled' };
 
-export class Shutdowns {
+export class Shutdowns implements Follower {
+  readonly isShared = true;
+  readonly pauseMs = POLL_MS;
   readonly #fleet: Fleet;
+  readonly #operations: Operations;
   readonly #listeners: Listeners;
-  readonly #calms: boolean;
-  readonly #records: ShutdownRecords;
+  readonly #trustsSilence: boolean;
   /** By the ID of the shutdown. */
   readonly #sightings = new Map<string, Sightings>();
   readonly #powerOff = new PowerOffWatch();
@@ -55,76 +63,55 @@ export class Shutdowns {
   readonly #logins = new WeakMap<RemoteHost, () => void>();
   /** The hosts that another node was asked to wake. */
   readonly #woken = new Set<string>();
-  readonly #timer = setInterval(() => void (this.#polling ?? this.read()), POLL_MS).unref();
-  #polling: Promise<unknown> | null = null;
   #shown = '[]';
-  #isClosed = false;
 
-  /** `calms` is false for a command, because monitoring must not read a cluster that is off as sound. */
-  constructor(settingsDirectory: string, fleet: Fleet, listeners: Listeners, calms: boolean) {
-    this.#calms = calms;
+  /** `trustsSilence` is false for a command, which may be connected to other hosts than those of the record. */
+  constructor(operations: Operations, fleet: Fleet, listeners: Listeners, trustsSilence: boolean) {
+    this.#operations = operations;
+    this.#trustsSilence = trustsSilence;
     this.#fleet = fleet;
     this.#listeners = listeners;
-    this.#records = new ShutdownRecords(settingsDirectory);
   }
+
+  readonly advance: Follower['advance'] = async ({ shutdown }) => {
+    if (shutdown === undefined || this.#hostsOf(shutdown).length === 0) return null;
+    if (shutdown.end === undefined)
+      await this.#poll(shutdown).catch((error: unknown) => this.#listeners.warn(messageOf(error)));
+    if (this.#operations.isClosed) return null;
+    const shown = JSON.stringify(this.views());
+    if (shown !== this.#shown) this.#listeners.changed();
+    this.#shown = shown;
+    return toEnding(this.#operations.record(shutdown.id)?.shutdown?.end);
+  };
+
+  /** A repair must be possible once the administrator has stopped waiting. */
+  readonly announce: NonNullable<Follower['announce']> = ({ shutdown }) => {
+    if (shutdown === undefined || shutdown.end || shutdown.isGivenUp || this.#hostsOf(shutdown).length === 0)
+      return null;
+    const { phase: shown, title: message } = describeProgress(shutdown, this.#sightingsOf(shutdown));
+    const phase = PLANNED_PHASES[shown];
+    if (phase === undefined || (phase === 'off' && !this.#trustsSilence)) return {};
+    return { expects: { kind: 'shutdown', phase, nodes: shutdown.nodes.map(({ name }) => name), message } };
+  };
 
   views(): ShutdownView[] {
     return this.#list().map((record) => this.#describe(record));
   }
 
-  /** Replaces the alarms that a shutdown explains. A coming reset and a split brain stay alarms. */
-  addTo(cluster: ClusterView): ClusterView {
-    const record = this.#findOpen(cluster.id);
-    if (record === undefined || record.isGivenUp || !this.#calms) return cluster;
-    const { phase, title } = this.#describe(record);
-    const { diagnosis: _diagnosis, facts, health, ...rest } = cluster;
-    const label = LABELS[phase];
-    if (label === undefined || health.reset !== null || health.level === 'split-brain') return cluster;
-    const calm = { level: 'notice', label, isSound: true, alarm: [title], headline: title } as const;
-    const off = { state: 'off', isOut: true, ...(phase === 'starting' && { why: 'Waiting for it to boot.' }) } as const;
-    return {
-      ...rest,
-      isShutDown: true,
-      findings: [],
-      members: rest.members.map(({ findings: _findings, ...member }) => ({
-        ...member,
-        trouble: null,
-        ...(member.status.isOut &&
-          cluster.reportedBy !== null &&
-          record.nodes.some(({ nodeId }) => nodeId === member.nodeId) && {
-            status: member.status.responds ? ({ state: 'changing', isOut: true } as const) : off,
-          }),
-      })),
-      facts: { ...facts, underWay: [...facts.underWay, title] },
-      health: { ...health, ...calm, checks: [], causes: [], outages: [], risks: [], haGaps: [] },
-    };
-  }
-
-  whyOpen(clusterId: string): string | null {
-    const record = this.#findOpen(clusterId);
-    return record === undefined ? null : `${this.#describe(record).title} Wait until the cluster has started.`;
-  }
-
-  /** A repair must be possible once the administrator has stopped waiting. */
-  whyHeld(clusterId: string): string | null {
-    return this.#findOpen(clusterId)?.isGivenUp ? null : this.whyOpen(clusterId);
-  }
-
   /** Takes the place of the earlier shutdowns of the same hosts. */
   add(record: ShutdownRecord): void {
     const hosts = this.#hostsOf(record);
-    for (const former of this.#records.all)
-      if (this.#hostsOf(former).some((host) => hosts.includes(host))) this.#records.replace(former, null);
+    for (const former of this.#all)
+      if (this.#hostsOf(former).some((host) => hosts.includes(host))) this.#operations.remove(former.id);
     const reports = new Map(record.nodes.map(({ name }) => [name, readReport('preparing')]));
     this.#sightings.set(record.id, { ...NOTHING_SEEN, reports });
-    this.#save(record, record);
+    this.#operations.update(record.id, () => ({ shutdown: record }));
   }
 
   /** Never rejects. */
   async read(): Promise<ShutdownView[]> {
-    this.#polling ??= this.#pollAll().finally(() => (this.#polling = null));
-    await this.#polling;
-    return this.#records.all.map((record) => this.#describe(record));
+    await this.#operations.advanceAll('shutdown');
+    return this.#all.map((record) => this.#describe(record));
   }
 
   async start(id: string): Promise<void> {
@@ -140,14 +127,14 @@ export class Shutdowns {
       this.#logins.delete(host);
       host.reconnect();
     }
-    this.#save(record, { ...record, start: { sent: off.flatMap(({ name }, index) => (wasSent[index] ? name : [])) } });
+    this.#save(record, { start: { sent: off.flatMap(({ name }, index) => (wasSent[index] ? name : [])) } });
   }
 
   async answer(id: string, answer: ShutdownAnswer): Promise<void> {
     const record = this.#require(id, answer !== 'dismiss');
     const { answers, title } = this.#describe(record);
     if (!answers.some(({ kind }) => kind === answer)) throw new Error(`This is no longer possible. ${title}`);
-    if (answer === 'dismiss') return this.#save(record, null);
+    if (answer === 'dismiss') return this.#operations.remove(id);
     const reports = this.#reportsOf(record);
     if (answer === 'join-nodes') return this.#joinIdleNodes(record);
     const guests = listAwaited(reports.values(), 'guests').map(Number);
@@ -159,12 +146,7 @@ export class Shutdowns {
     const part = findLargestPart(this.#sightingsOf(record));
     await Promise.all(responding.map((host) => connectTo(host).shell(script, ASK_MS)));
     if (answer === 'force-quorum') await this.#forceQuorum(record, part);
-    if (answer === 'skip-nodes') this.#save(record, { ...record, isGivenUp: true });
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    clearInterval(this.#timer);
+    if (answer === 'skip-nodes') this.#save(record, { isGivenUp: true });
   }
 
   async #joinIdleNodes(record: ShutdownRecord): Promise<void> {
@@ -184,9 +166,13 @@ export class Shutdowns {
     await connectTo(host).shell(`cd ${quote(directory)} && echo ${quote(command)} > answer.force-quorum`, ASK_MS);
   }
 
+  get #all(): ShutdownRecord[] {
+    return this.#operations.records().flatMap(({ shutdown }) => shutdown ?? []);
+  }
+
   /** Leaves out those whose hosts were removed, as those of an ended demo are. */
   #list(): ShutdownRecord[] {
-    return this.#records.all.filter((record) => this.#hostsOf(record).length > 0);
+    return this.#all.filter((record) => this.#hostsOf(record).length > 0);
   }
 
   #hostOf({ host, hostId }: Node): RemoteHost | undefined {
@@ -210,15 +196,9 @@ export class Shutdowns {
     return this.#sightingsOf(record).reports;
   }
 
-  #clusterIdOf(record: ShutdownRecord): string | null {
-    const ids: (string | null)[] = this.#hostsOf(record).map(({ id }) => id);
-    const isOfRecord = ({ members, name }: ClusterView): boolean =>
-      name === record.cluster && members.some(({ hostId }) => ids.includes(hostId));
-    return this.#fleet.clusters().find(isOfRecord)?.id ?? null;
-  }
-
-  #findOpen(clusterId: string): ShutdownRecord | undefined {
-    return this.#records.all.find((record) => record.end === undefined && this.#clusterIdOf(record) === clusterId);
+  #clusterIdOf({ id }: ShutdownRecord): string | null {
+    const clusterId = this.#operations.record(id)?.clusterId;
+    return this.#fleet.clusters().find((cluster) => cluster.id === clusterId)?.id ?? null;
   }
 
   #require(id: string, changes: boolean): ShutdownRecord {
@@ -247,20 +227,8 @@ export class Shutdowns {
     };
   }
 
-  #save(known: ShutdownRecord, next: ShutdownRecord | null): void {
-    this.#records.replace(known, next);
-    this.#listeners.changed();
-  }
-
-  async #pollAll(): Promise<void> {
-    this.#records.reload();
-    const open = this.#list().filter(({ end }) => end === undefined);
-    await Promise.all(
-      open.map((record) => this.#poll(record).catch((error: unknown) => this.#listeners.warn(messageOf(error)))),
-    );
-    const shown = this.#isClosed ? this.#shown : JSON.stringify(this.views());
-    if (shown !== this.#shown) this.#listeners.changed();
-    this.#shown = shown;
+  #save(known: ShutdownRecord, fields: Partial<ShutdownRecord>): void {
+    this.#operations.update(known.id, ({ shutdown = known }) => ({ shutdown: { ...shutdown, ...fields } }));
   }
 
   async #poll(polled: ShutdownRecord): Promise<void> {
@@ -276,16 +244,17 @@ export class Shutdowns {
       this.#powerOff.check(hosts, reports),
     ]);
     // An answer of the administrator may have changed the record meanwhile.
-    let record = this.#records.all.find((known) => known.id === id);
-    if (record === undefined || this.#isClosed) return;
+    let record = this.#operations.record(id)?.shutdown;
+    if (record === undefined || this.#operations.isClosed) return;
     this.#sightings.set(id, { reports, absent, lingering });
     const seen = advanceSeen(record, reports, lingering, isRefusing);
-    if (seen !== record.seen) this.#save(record, (record = { ...record, seen }));
+    if (seen !== record.seen) this.#save(record, { seen });
+    record = { ...record, seen };
     const end = findEnd(record, reports, Date.now());
     const endedMs = this.#endedMs.get(id) ?? Date.now();
     if (end !== undefined) this.#endedMs.set(id, endedMs);
     if (end !== undefined && (reports.size === nodes.length || Date.now() - endedMs > SILENT_MS))
-      this.#save(record, { ...record, end });
+      this.#save(record, { end });
     else if (record.start !== undefined && reports.size > 0) this.#wakeRest(record, reports);
   }
 

@@ -33,7 +33,7 @@ import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
 import type { RollingEdge } from '../../../rolling/app-led.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import type { StandbyNode } from '../../driver.ts';
-import { BUSY, lockedScript, nodeQuestions, readNode, rebootScript, releaseScript } from './node-scripts.ts';
+import { BUSY, lockedScript, NODE_QUESTIONS, readNode, rebootScript } from './node-scripts.ts';
 import type { NodeLook } from './node-scripts.ts';
 
 type OwnAction = Exclude<Action, ShellAction | { kind: 'reboot' | 'standby' }>;
@@ -76,19 +76,16 @@ export class AdoptedEdge implements RollingEdge {
     [this.#fleet, this.#clusterId, this.#workloads] = [fleet, clusterId, workloads];
   }
 
-  async look(led?: Run): Promise<SeenCluster> {
-    const asked = this.#members.map(async ({ name }) => [name, await this.#lookAt(name, led)] as const);
+  async look(): Promise<SeenCluster> {
+    const asked = this.#members.map(async ({ name }) => [name, await this.#lookAt(name)] as const);
     const looks = await Promise.all(asked);
     const good = new Map(looks.flatMap(([name, look]) => (look.ok ? [[name, look.value] as const] : [])));
     if (good.size === 0) throw new Error(looks.flatMap(([, look]) => (look.ok ? [] : look.error)).join(' '));
     const { guests, ha, nodes } = await this.#workloads.see(good);
     const { facts } = this.#fleet.cluster(this.#clusterId);
     this.#answering = facts.nodes.flatMap(({ name, state }) => (state !== 'absent' && good.has(name) ? name : []));
-    const rivals = [...new Set([...good.values()].flatMap((look) => look.rivals))].map(
-      (author) => `${author} is running another rolling update or reboot of these nodes. Wait until it finishes.`,
-    );
     return {
-      cluster: { ...facts, underWay: [...facts.underWay, ...sanitized(rivals)] },
+      cluster: facts,
       nodes: new Map(
         looks.map(([name, look]) => [name, look.ok ? ok(sanitized(nodes.get(name) ?? look.value.node)) : look]),
       ),
@@ -98,9 +95,9 @@ export class AdoptedEdge implements RollingEdge {
   }
 
   /** Reads the state of one node. It also rereads Corosync's membership, so that an old membership is not judged with a new state. */
-  async #lookAt(name: string, led: Run | undefined): Promise<Result<NodeLook, string>> {
+  async #lookAt(name: string): Promise<Result<NodeLook, string>> {
     try {
-      const questions = [...nodeQuestions(led), ...this.#workloads.questions(name)];
+      const questions = [...NODE_QUESTIONS, ...this.#workloads.questions(name)];
       const mark = `=${randomBytes(12).toString('hex')}=`;
       const printed = await runReading(() => this.#run(name, askScript(questions, mark, QUESTION_S), LOOK_MS));
       if ((await this.#host(name).inspect()) === null) return err(`Corosync is not installed on ${name}.`);
@@ -141,10 +138,6 @@ export class AdoptedEdge implements RollingEdge {
       default:
         return this.#workloads.act(action, (command) => this.#runLocked(node, command));
     }
-  }
-
-  async release(run: Run): Promise<void> {
-    await Promise.allSettled(this.#answering.map((name) => this.#run(name, releaseScript(run), LOOK_MS)));
   }
 
   /** It has no time limit, because a migration may take hours. The leader watches its progress. */

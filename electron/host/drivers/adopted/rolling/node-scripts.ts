@@ -18,27 +18,11 @@ const REBOOT_SCRIPT = readScript('reboot.sh', import.meta.url);
 const FOLDER = '/run/ringmaster-rolling';
 // shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.
 const MAKE_FOLDER = `mkdir -p -m 700 ${FOLDER}`;
-/** The leading app renews its marker on the nodes whenever it reads them. */
-const LED_MINUTES = 3;
 
-const noteOf = ({ id }: Pick<Run, 'id'>): string => `${FOLDER}/led-${quote(id)}`;
-
-export const releaseScript = (run: Pick<Run, 'id'>): string => `rm -f ${noteOf(run)}`;
-
-function marksScript(led: Run | undefined): string {
-  const note = led && `${MAKE_FOLDER} && printf 'led-by %s\\n' ${quote(led.author)} > ${noteOf(led)}`;
-  return withValues(`${note ?? ''}\n${READ_MARKS_SCRIPT}`, {
-    run_folder: FOLDER,
-    led_minutes: LED_MINUTES,
-    reboot_program: REBOOT_PROGRAM,
-    own_note: led === undefined ? '' : `led-${led.id}`,
-  });
-}
-
-/** These scripts only read, unless `led` is given: then they also mark the run as having a leader. */
-export const nodeQuestions = (led: Run | undefined): Question[] => [
+/** These scripts only read. */
+export const NODE_QUESTIONS: readonly Question[] = [
   // The lock is read first: an action that ends during the look then still counts as running.
-  { name: 'marks', command: marksScript(led) },
+  { name: 'marks', command: withValues(READ_MARKS_SCRIPT, { run_folder: FOLDER, reboot_program: REBOOT_PROGRAM }) },
   { name: 'boot', command: BOOT_ID_SCRIPT },
   { name: 'memory', command: 'grep ^MemAvailable: /proc/meminfo' },
   { name: 'processor', command: "sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1" },
@@ -47,8 +31,6 @@ export const nodeQuestions = (led: Run | undefined): Question[] => [
 export interface NodeLook {
   /** It describes a node on which nothing runs. */
   readonly node: SeenNode;
-  /** The authors of other runs that have a leader. */
-  readonly rivals: readonly string[];
   readonly answers: Answers;
 }
 
@@ -77,7 +59,7 @@ export function readNode(name: string, answers: Answers, asked: readonly Questio
     processor: text('processor'),
     storagesDown: [],
   };
-  return ok({ node, answers, rivals: marks.flatMap((line) => /^led-by (.+)/.exec(line)?.[1] ?? []) });
+  return ok({ node, answers });
 }
 
 /** The exit code of `lockedScript` while another action runs: EX_TEMPFAIL of sysexits(3). */
