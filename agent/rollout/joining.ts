@@ -8,13 +8,12 @@ import { setConfigVersion } from '../core/conf/index.ts';
 import { isOpen, joiningOf, type Rollout, type Stage } from '../core/rollout/record.ts';
 import type { ConfChange } from '../core/rollout/kinds/conf-change.ts';
 
-/** The members wait so long for a node that does not call them (node/peers/join-calls.ts). Older agents hear no calls. */
+/** The members wait so long for a node that does not call them (node/peers/join-calls.ts). */
 export const ARRIVAL_MS = 25_000;
 /** They wait so long after the last call of a node that is still starting, so that a dead node is out of the file within 30 seconds. */
 export const SILENCE_MS = 20_000;
 /** Calls count for so long at most: the cluster may be read-only meanwhile. */
 export const LONGEST_START_MS = 180_000;
-/** Agents of the first release know it as a file that rolls back unless it is confirmed. */
 const ARRIVAL: Stage = { name: 'confirm', withinMs: ARRIVAL_MS, steadyMs: 0 };
 /**
  * The engines take the file within a second. Where that costs the quorum, this is also the time for the arrival: this and the

@@ -111,7 +111,7 @@ async function isInService({ fileSystemSocket }: NodeLayout): Promise<boolean> {
     const client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, ANSWER_MS);
     try {
       const { accepting, mode, synced, writability } = await client.remote.status();
-      // Older agents do not report `accepting`.
+      // The agent that is replaced may be of a release that does not report `accepting`.
       return mode === 'cluster' && synced && writability.kind === 'writable' && accepting !== false;
     } finally {
       client.close();

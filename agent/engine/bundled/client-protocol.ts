@@ -5,7 +5,7 @@
 import type { EngineStatus, ReloadReport } from '../../core/engine/engine.ts';
 import type { PacketCounts } from './traffic.ts';
 
-/** The only type. Engines of the first release have others too, for messages of groups, which only their tests used. */
+/** The only type. */
 const JSON_FRAME = 1;
 const HEAD = 5;
 /** Bytes of the longest frame. */

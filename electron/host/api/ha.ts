@@ -48,7 +48,7 @@ export interface HaCalls {
   haState(clusterId: string): Promise<HaView>;
   /** Plans what HA needs for these, and changes nothing. */
   planHa(clusterId: string, request: HaRequest): Promise<HaPlan>;
-  /** The parameters that a fence agent describes. Null when it is not installed, or our agent is too old to ask it. */
+  /** The parameters that a fence agent describes. Null when it is not installed. */
   fenceParameters(clusterId: string, agent: string): Promise<readonly FenceParameter[] | null>;
   addToHa(clusterId: string, request: HaRequest): Promise<{ operation: string }>;
   removeFromHa(clusterId: string, names: readonly string[]): Promise<{ operation: string }>;

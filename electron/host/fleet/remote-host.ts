@@ -68,7 +68,6 @@ export class RemoteHost {
   #ssh: SshConnection | null = null;
   #retrySilent: (() => void) | null = null;
   #client: AgentClient | null = null;
-  #replaced: AgentClient | null = null;
   #pulse: AgentPulse | null = null;
   #installing: Promise<unknown> | null = null;
   /** When the last installation ended with an answer of its agent, or without one. Infinity until then. */
@@ -468,7 +467,9 @@ export class RemoteHost {
     this.#noteNews(wasAnswering);
   }
 
-  async #listen(ssh: SshConnection): Promise<void> {
+  /** `leaveFormer` ends the session that this one replaces, as soon as this one reports. */
+  async #listen(ssh: SshConnection, leaveFormer?: () => void): Promise<void> {
+    const replaced = Promise.withResolvers<'replaced'>();
     const { events } = this.#options;
     const limited = limitEvents(events);
     // Nothing may wait between the first report and the client: a join would take the agent for missing, and install it.
@@ -477,7 +478,8 @@ export class RemoteHost {
       ssh,
       {
         report: (report) => {
-          if (this.report?.fileSystem === null && report.fileSystem !== null) void this.#leaveReplacedAgent(ssh);
+          if (this.report?.fileSystem === null && report.fileSystem !== null)
+            void this.#isAgentReplaced(ssh).then((isReplaced) => isReplaced && replaced.resolve('replaced'));
           this.#takeReport(report);
         },
         event: limited.pass,
@@ -491,10 +493,17 @@ export class RemoteHost {
         },
       },
     );
-    this.#pulse = new AgentPulse(client, this.#options, !this.simulated);
+    const pulse = new AgentPulse(client, this.#options, !this.simulated);
+    const leave = (): void => {
+      limited.stop();
+      pulse.stop();
+      client.close();
+    };
+    this.#pulse = pulse;
     try {
       const report = await client.watch();
       this.#client = client;
+      leaveFormer?.();
 
       const { version } = client.greeting;
       this.agent = {
@@ -505,27 +514,23 @@ export class RemoteHost {
       };
       this.#takeReport(report, false);
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
-      const reason = await client.closed;
+      const reason = await Promise.race([client.closed, replaced.promise]);
+      if (reason === 'replaced') return await this.#listen(ssh, leave);
       if (reason instanceof LimitExceeded) throw reason;
-      if (this.#installing === null && this.#replaced !== client)
-        this.#noteNoAgent({ kind: 'failed', reason: reason.message });
+      if (this.#installing === null) this.#noteNoAgent({ kind: 'failed', reason: reason.message });
     } finally {
-      limited.stop();
-      this.#pulse.stop();
+      leave();
       [this.#client, this.#pulse] = [null, null];
-      client.close();
       events.changed();
     }
   }
 
   /** The session outlives an upgrade that `pvecm`, a package or another app has made, and would keep running the former version. */
-  async #leaveReplacedAgent(ssh: SshConnection): Promise<void> {
+  async #isAgentReplaced(ssh: SshConnection): Promise<boolean> {
     const client = this.#client;
-    if (client === null || this.simulated || this.#replacedMs === Infinity) return;
+    if (client === null || this.simulated || this.#replacedMs === Infinity) return false;
     const version = (await detectAgent(ssh).catch(() => null))?.version ?? null;
-    if (version === null || version === client.greeting.version) return;
-    this.#replaced = client;
-    client.close();
+    return version !== null && version !== client.greeting.version;
   }
 
   #takeReport(report: NodeReport, wasAnswering = this.reachable): void {

@@ -1,11 +1,25 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { HealthProblem } from '../../../agent/core/health/node/reported.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { AgentHostReport as HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';
 import { report, view, reporter, type Scene } from './node-reports.ts';
+
+/** The fields in which a node reports one fault of its own. */
+const reporting = (id: Parameters<typeof fault>[1], trouble: HealthProblem) => ({
+  trouble,
+  findings: [
+    {
+      ...fault(trouble.part, id, trouble.reason),
+      sinceMs: trouble.sinceMs,
+      ...(id === 'silent' && { silentProgram: 'pmxcfs' as const }),
+    },
+  ],
+});
 
 describe('the picture of a cluster', () => {
   test('takes no removed host for the new node that got its id', () => {
@@ -172,7 +186,10 @@ describe('the picture of a cluster', () => {
       sinceMs: 400,
     } as const;
     const silent = reporter({ local: 1, state: { kind: 'down', reason: trouble.reason } });
-    const seen = view({ ...silent, report: { ...silent.report, trouble } }, reporter({ local: 2, ring: [2, 3] }));
+    const seen = view(
+      { ...silent, report: { ...silent.report, ...reporting('silent', trouble) } },
+      reporter({ local: 2, ring: [2, 3] }),
+    );
     assert.deepEqual(seen.members[0]?.status, {
       state: 'offline',
       isOut: true,
@@ -186,7 +203,7 @@ describe('the picture of a cluster', () => {
   test('a member whose machine has a fault works, and asks for attention', () => {
     const trouble = { part: 'machine', reason: 'the disk of /var/log is full', sinceMs: null } as const;
     const one = reporter({ local: 1 });
-    const seen = view({ ...one, report: { ...one.report, trouble } }, reporter({ local: 2 }));
+    const seen = view({ ...one, report: { ...one.report, ...reporting('trouble', trouble) } }, reporter({ local: 2 }));
     const [member] = seen.members;
     assert.deepEqual(
       [member?.machineFault, member?.trouble, member?.status],
@@ -203,7 +220,7 @@ describe('the picture of a cluster', () => {
       reason: 'the cluster key on this node differs from the one on pve2',
       sinceMs: null,
     } as const;
-    const told = view({ ...alone, report: { ...alone.report, trouble } }, majority);
+    const told = view({ ...alone, report: { ...alone.report, ...reporting('trouble', trouble) } }, majority);
     assert.deepEqual(told.members[0]?.status, {
       state: 'cut-off',
       isOut: true,
@@ -377,15 +394,15 @@ describe('a cluster with a node that is cut off', () => {
   });
 
   test('does not repeat that node’s belief that the others are off, but a cause that it has found', () => {
-    const lost = (reason: string) =>
-      view(...majority(), telling(alone, { trouble: { part: 'ring', reason, sinceMs: 1 } })).members[2];
-    const mistaken = lost('no answer comes from pve1, pve2: they are off, or the network between is down');
+    const lost = (id: 'no-answer' | 'trouble', reason: string) =>
+      view(...majority(), telling(alone, reporting(id, { part: 'ring', reason, sinceMs: 1 }))).members[2];
+    const mistaken = lost('no-answer', 'no answer comes from pve1, pve2: they are off, or the network between is down');
     assert.equal(mistaken?.status.why, 'SSH works, but the other nodes cannot reach it.');
     assert.equal(mistaken.findings, undefined);
-    const trouble = { part: 'ring', reason: 'no answer comes from pve1, pve2', sinceMs: 1 } as const;
-    assert.equal(view(...majority(), telling(alone, { trouble })).health.causes[0]?.fault, 'node-absent');
+    const unheard = reporting('no-answer', { part: 'ring', reason: 'no answer comes from pve1, pve2', sinceMs: 1 });
+    assert.equal(view(...majority(), telling(alone, unheard)).health.causes[0]?.fault, 'node-absent');
     assert.equal(
-      lost('the cluster key on this node differs from the one on pve1')?.status.why,
+      lost('trouble', 'the cluster key on this node differs from the one on pve1')?.status.why,
       'The cluster key on this node differs from the one on pve1.',
     );
   });

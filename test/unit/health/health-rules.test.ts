@@ -40,12 +40,11 @@ test('a file that was never loaded is a finding, except while a change is under 
   assert.deepEqual(messages({ report: { ...report, underWay: 'ann is applying version 15.' } }), []);
 });
 
-test('the findings of a node arrive from an agent of any release', () => {
+test('the findings of a node arrive from its agent', () => {
   const shown = (more: Partial<InventedCluster>): string[] => (view(more).members[0]?.findings ?? []).map(findingText);
   const findings = [fault('machine', 'disk-full', 'the disk of /var is full', 'free up disk space')];
   const trouble = healthProblemOf(findings);
   assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Free up disk space.']);
-  assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: free up disk space.']);
   assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve is not working on pve1. It was killed by signal 9.']);
 });
 

@@ -13,8 +13,9 @@ const member = (
   preflightAdd: (first: AddNodeRequest, more: readonly AddNodeRequest[] | undefined) => AddPreflight,
 ): Pick<AgentClient, 'preflightAdd'> => ({ preflightAdd: async (first, more) => preflightAdd(first, more) });
 
-/** An older agent looks at the first host only, and gives it the next id. */
-const older = member(({ offered }) => ({
+/** This member places the first host only, and gives it the next id. */
+const withQDevice = member(({ offered }) => ({
+  apart: 'the cluster has a QDevice',
   checks: [check('writable'), check('nodelist')],
   place: at(4, offered[0]?.address ?? ''),
 }));
@@ -25,9 +26,9 @@ test('a member that takes both at once gives each its place', async () => {
   assert.deepEqual(await membersChecks(present, requests), { checks: [check('writable')], places, apart: null });
 });
 
-test('an older member is asked for each, and they join one after the other', async () => {
-  const { apart, checks, places } = await membersChecks(older, requests);
-  assert.equal(apart, 'the members have an older agent');
+test('a member that takes one host at a time is asked for each', async () => {
+  const { apart, checks, places } = await membersChecks(withQDevice, requests);
+  assert.equal(apart, 'the cluster has a QDevice');
   assert.deepEqual(places, [at(4, '10.0.0.2'), at(5, '10.0.0.3')]);
   assert.deepEqual(
     checks.map(({ title }) => title),
