@@ -43,8 +43,12 @@ export interface NodeGuests {
 
 /** A node that was online at its removal has kept its guests, so their archived files are only copies. */
 async function listArchivedGuests(tree: TreeAccess): Promise<ArchivedGuests[]> {
-  const guests = await allGuests(tree, ARCHIVE);
-  const records = guests.length === 0 ? [] : (await removedNodes(tree)).sort((a, b) => b.atMs - a.atMs);
+  const archived = await allGuests(tree, ARCHIVE);
+  if (archived.length === 0) return [];
+  // The node may have joined again with its guests.
+  const owners = await guestOwners(tree);
+  const guests = archived.filter(({ vmid }) => !owners.has(vmid));
+  const records = (await removedNodes(tree)).sort((a, b) => b.atMs - a.atMs);
   return [...Map.groupBy(guests, ({ node }) => node)].flatMap(([node, own]) => {
     const record = records.find(({ name }) => name === node);
     const ids = own.map(({ type, vmid }) => `${type === 'qemu-server' ? 'vm' : 'ct'}:${vmid}`);

@@ -58,13 +58,16 @@ function listMovesFor(desk: Desk, found: Finding): Move[] {
     const attempt = findAttempt(cluster, does);
     return attempt === null || whyRefused(snapshot, attempt) === null;
   });
-  // An acknowledgement only hides the finding, so it is the last resort.
-  const useful = buttons.filter(({ does }) => does.kind !== 'acknowledge' || buttons.length === 1);
-  return [
-    ...useful.flatMap((button) => pressButton(desk, button)),
+  const { acknowledging = [], others = [] } = Object.groupBy(buttons, ({ does }) =>
+    does.kind === 'acknowledge' ? 'acknowledging' : 'others',
+  );
+  const moves = [
+    ...others.flatMap((button) => pressButton(desk, button)),
     ...(found.remedy?.task === undefined ? [] : doTask(desk, found.remedy.task)),
     ...(needsThirdVote(found) ? addSpareNode(desk) : []),
   ];
+  // An acknowledgement only hides the finding, so it is the last resort.
+  return moves.length > 0 ? moves : acknowledging.flatMap((button) => pressButton(desk, button));
 }
 
 /** The moves for the worst problem that has any. The button of the alarm counts as one of them. */

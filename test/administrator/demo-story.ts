@@ -1,4 +1,4 @@
-/** One seed on a demo: one to three faults, sometimes during a change, and then the administrator. */
+/** One seed on a demo: one to three faults, sometimes during a change, and then the administrator. Every sixth cluster has two nodes. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setValue } from '../../agent/core/conf/index.ts';
@@ -35,6 +35,7 @@ const FAULTS = ['off', 'broken', 'broken', 'lost', 'lost', 'isolated', 'cable', 
 
 async function makeFault({ api, chance, log }: Desk, site: DemoSite, nodes: readonly string[]): Promise<void> {
   const running = nodes.filter((name) => site.stateOf(name) === 'running');
+  if (running.length === 0) return;
   const node = pick(chance, running);
   const drawn = pick(chance, FAULTS);
   // One node must be able to run, or nothing is left to recover.
@@ -50,7 +51,10 @@ async function makeFault({ api, chance, log }: Desk, site: DemoSite, nodes: read
 async function beginChange(desk: Desk): Promise<void> {
   const { api, app, chance, log } = desk;
   const { id } = readCluster(desk);
-  if (chance.happens(0.7)) {
+  const spare = app
+    .snapshot()
+    .hosts.find(({ clusterId, connection }) => clusterId === null && connection.kind === 'connected');
+  if (chance.happens(0.7) || spare === undefined) {
     log('! apply');
     const { file } = await api.openConf(id);
     const edited = setValue(file.text, 'totem', 'token', '5000');
@@ -58,10 +62,19 @@ async function beginChange(desk: Desk): Promise<void> {
     await api.applyConf(id, { text, baseDigest, method, confirmWithinMs: 60_000, disarmHa: ha?.needsDisarm ?? false });
   } else {
     log('! join');
-    const spare = app.snapshot().hosts.find(({ clusterId }) => clusterId === null) ?? assert.fail();
     await api.join(id, [spare.id]);
   }
   await sleep(chance.below(3000));
+}
+
+/** The administrator of this story has forced quorum on a node that was only cut off. */
+async function splitBrain(desk: Desk, nodes: readonly string[]): Promise<void> {
+  const node = pick(desk.chance, nodes);
+  desk.log(`! ${node}: isolated, with a forced quorum`);
+  await desk.api.labCut([node]);
+  await sleep(15_000);
+  const hostId = readCluster(desk).members.find(({ name }) => name === node)?.hostId ?? assert.fail();
+  await desk.api.expectVotes(hostId, 1);
 }
 
 const listGuests = async (desk: Desk): Promise<number[]> =>
@@ -70,7 +83,18 @@ const listGuests = async (desk: Desk): Promise<number[]> =>
     .map(({ vmid }) => vmid)
     .sort((a, b) => a - b);
 
-async function play(desk: Desk, site: DemoSite): Promise<void> {
+/** Leaves a cluster of two nodes. The spare hosts are switched off, so that the administrator adds none. */
+async function shrinkToPair(desk: Desk, site: DemoSite): Promise<void> {
+  const spares = desk.app.snapshot().hosts.flatMap(({ clusterId, host }) => (clusterId === null ? host.name : []));
+  const last = readCluster(desk).members.at(-1)?.name ?? assert.fail();
+  desk.log(`! ${last}: lost, to leave two nodes`);
+  site.fates.set(last, 'lost');
+  for (const name of [...spares, last]) await site.powerOff(name);
+  await followAdvice(desk);
+  site.fates.delete(last);
+}
+
+async function play(desk: Desk, site: DemoSite, seed: number): Promise<void> {
   const { api, app, chance, log } = desk;
   const isReady = async (): Promise<boolean> => {
     if (app.snapshot().lab?.starting !== false) return false;
@@ -80,11 +104,14 @@ async function play(desk: Desk, site: DemoSite): Promise<void> {
   assert.ok(await until(isReady, START_MS, 2000), 'The demo has not started.');
   // The demo makes the backups of its guests next, and takes no fault before that.
   await sleep(10_000);
-  const nodes = readCluster(desk).members.map(({ name }) => name);
   const guests = await listGuests(desk);
+  if (seed % 6 === 0) await shrinkToPair(desk, site);
+  const nodes = readCluster(desk).members.map(({ name }) => name);
 
-  if (chance.happens(0.3)) await beginChange(desk);
-  for (let left = 1 + chance.below(3); left > 0; left -= 1) {
+  const isSplit = seed % 7 === 0;
+  if (isSplit) await splitBrain(desk, nodes);
+  else if (chance.happens(0.3)) await beginChange(desk);
+  for (let left = Number(!isSplit) + chance.below(3); left > 0; left -= 1) {
     await makeFault(desk, site, nodes);
     await sleep(pick(chance, [0, 0, 2000, 20_000]));
   }
@@ -113,5 +140,5 @@ export async function playStory(app: HostApp, seed: number): Promise<Story> {
   const log = (text: string): void => void lines.push(`${((performance.now() - startMs) / 1000).toFixed(0)} s ${text}`);
   const site = openSite(app);
   const desk = { app, api: app.guardedApi(), site, chance: seeded(seed), log };
-  return { failure: await play(desk, site).then(() => null, messageOf), lines };
+  return { failure: await play(desk, site, seed).then(() => null, messageOf), lines };
 }
