@@ -69,6 +69,8 @@ export class Operations {
   readonly #followers = new Map<DetailName | undefined, Follower>();
   readonly #waiting = new Set<() => void>();
   readonly #timer = setInterval(() => void this.advanceAll(), ROUND_MS).unref();
+  /** The last reading of a node may still have the mark of one of these. */
+  #removedIds: readonly string[] = [];
   #isClosed = false;
 
   constructor(ports: OperationPorts) {
@@ -117,7 +119,7 @@ export class Operations {
     );
     const [mark] = [...this.lock.listHolders(clusterId), ...unlocked];
     const operation = mark && { ...mark, ...(this.#works.has(mark.id) && { isOwn: true as const }) };
-    return { operation: operation ?? null, recordedIds: this.#store.all.map(({ id }) => id) };
+    return { operation: operation ?? null, recordedIds: [...this.#store.all.map(({ id }) => id), ...this.#removedIds] };
   }
 
   /** Returns a sentence that names the operation of this process whose steps lock this host or cluster, or else null. */
@@ -225,6 +227,7 @@ export class Operations {
   remove(id: string): void {
     this.#store.update(id, () => null);
     this.#works.delete(id);
+    this.#removedIds = [...this.#removedIds, id].slice(-MAX_ENDED);
     this.#changed();
   }
 

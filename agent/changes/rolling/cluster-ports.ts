@@ -8,6 +8,8 @@ import { guestOwners } from '../../guests/guests.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
 import type { Scene } from '../../core/health/forecast/forecast.ts';
 import { engineStatus } from '../../node/wait-for.ts';
+import { describeOperation } from '../../core/health/observation/operation-mark.ts';
+import { readMarkedOperation } from '../../node/marked-operation.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers, type Connection } from '../../node/peers/peers.ts';
 import { readRun, writeRun } from '../../node/rolling-run.ts';
@@ -177,7 +179,10 @@ export class ClusterPorts implements LeaderPorts {
     const rollout = await lastRollout(this.#self.tree);
     const holder = (await this.#lock?.holder()) ?? null;
     if (isOpen(rollout)) return [openRolloutText(rollout)];
-    return holder === null ? [] : [`${holderWords(holder)}.`];
+    if (holder !== null) return [`${holderWords(holder)}.`];
+    const operation = await readMarkedOperation();
+    // An app holds the mark while it begins this run.
+    return operation === null || operation.kind === 'rolling' ? [] : [describeOperation(operation)];
   }
 
   async ask(question: Question): Promise<InquiryReply> {

@@ -43,6 +43,7 @@ import { askWork, type NodeWork } from '../../core/may-stop/gates/list.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
 import { measuredByPmxcfs } from '../../core/may-stop/measured.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
+import { readMarkedOperation } from '../../node/marked-operation.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { readStandby } from '../../node/standby.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
@@ -105,17 +106,19 @@ export async function readStopFacts(
 ): Promise<StopFacts[]> {
   const { tree } = node;
   const nodeIds = stopping.map(({ nodeId }) => nodeId);
-  const [rrd, guests, underWay, standby, { health: verdict }] = await Promise.all([
+  const [rrd, guests, underWay, standby, { health: verdict }, operation] = await Promise.all([
     readOrNull(tree, '.rrd'),
     Promise.all(stopping.map((member) => guestsOn(tree, nameOf(member)))),
     changeUnderWay(tree),
     readStandby(tree),
     ownVerdict(node, state),
+    readMarkedOperation(),
   ]);
   const simulating = simulateShutdown(ownFacts(node, state, underWay), nodeIds);
   const status = (await simulating.catch(() => null))?.status ?? null;
   const drained = reconcileStandby(standby, status, underWay !== null);
-  const facts = ownFacts(node, state, underWay, drained, await armedWatchdog());
+  const own = ownFacts(node, state, underWay, drained, await armedWatchdog());
+  const facts = operation === null ? own : { ...own, cluster: { ...own.cluster, operation } };
   const details = {
     ...measuredByPmxcfs(rrd ?? ''),
     pacemaker: await simulating

@@ -247,7 +247,7 @@ function withShutdown(view: ClusterState): ClusterState {
       : ({ state: 'off', isOut: true, ...why } as const);
     return { ...member, trouble: null, ...(isAway && { status }) };
   };
-  return { ...view, isShutDown: true, members: members.map(calm) };
+  return { ...view, isShutDown: true, findings: [], members: members.map(calm) };
 }
 
 function toHostEntry(

@@ -1,6 +1,6 @@
 /**
- * Puts the mark of an operation on the nodes of its cluster. A mark is a lease in /run: it ends with a reboot, and when its owner stops
- * renewing it. A node that does not respond is left out, so that a cluster with a dead node can still be repaired.
+ * Puts the mark of an operation on the nodes of its cluster. A mark is a lease in /run: it ends with a reboot, with the connection of its
+ * owner, and when that stops renewing it. A node that does not respond is left out, so that a cluster with a dead node can still be repaired.
  */
 import type { OperationMark } from '../../../agent/core/health/observation/operation-mark.ts';
 import {
@@ -26,7 +26,9 @@ export interface MarkableHost {
   readonly ssh: Pick<SshConnection, 'exec'> | null;
 }
 
-const formatScript = (values: { id: string; lease_s: number; mark: string; replaces: string }): string =>
+const RELEASE = { lease_s: 0, mark: '', replaces: '', ends_with_connection: 'no' };
+
+const formatScript = (values: typeof RELEASE & { readonly id: string }): string =>
   defineFunctions({ print_mark: PRINT_MARK }) + withValues(TAKE_SCRIPT, { ...values, directory: MARK_DIRECTORY });
 
 /** Resolves to the mark that the script has printed. Null also means that the host has not answered. */
@@ -71,7 +73,13 @@ export class NodeMarks {
     const isRenewal = this.#marked.has(mark.id);
     const requests = this.#marked.getOrInsertComputed(mark.id, () => new Map());
     const isStopping = mark.expects?.kind === 'shutdown' && mark.expects.phase === 'stopping';
-    const values = { id: mark.id, lease_s: isStopping ? SHUTDOWN_LEASE_S : LEASE_S, mark: JSON.stringify(mark) };
+    const values = {
+      id: mark.id,
+      lease_s: isStopping ? SHUTDOWN_LEASE_S : LEASE_S,
+      mark: JSON.stringify(mark),
+      // The faults of a drill or a shutdown outlast the app, and still need their explanation.
+      ends_with_connection: mark.expects === undefined ? 'yes' : 'no',
+    };
     const takeOn = async (host: MarkableHost): Promise<OperationMark | null> => {
       const other = await ask(host, formatScript({ ...values, replaces: '' }));
       return other !== null && mayReplace(other) ? ask(host, formatScript({ ...values, replaces: other.id })) : other;
@@ -94,7 +102,7 @@ export class NodeMarks {
   async release(id: string): Promise<void> {
     const requests = [...(this.#marked.get(id) ?? [])];
     this.#marked.delete(id);
-    const script = formatScript({ id, lease_s: 0, mark: '', replaces: '' });
+    const script = formatScript({ ...RELEASE, id });
     const releasing = requests.map(([host, last]) => last.then(() => ask(host, script)));
     await withinOr(Promise.all(releasing), ANSWER_MS, null);
   }

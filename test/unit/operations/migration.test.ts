@@ -1,6 +1,6 @@
 /** The drills, the rolling run and the shutdown that release 0.5.0 has stored become records of operations. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -23,7 +23,7 @@ function copySettings() {
 test('every record keeps its contents, and the former files are gone', () => {
   using folder = copySettings();
   settingsIn(folder.path);
-  assert.deepEqual([readdirSync(folder.path), checkStores(folder.path)], [['operations'], []]);
+  assert.deepEqual([globSync('*', { cwd: folder.path }), checkStores(folder.path)], [['operations'], []]);
   const { all } = new OperationStore(folder.path);
   const drills = all.filter(({ kind }) => kind === 'drill');
   assert.deepEqual(

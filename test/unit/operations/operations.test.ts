@@ -1,7 +1,17 @@
 /** The store, the lock and the loop of the operations. The nodes are folders, on which the real script of the mark runs. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -19,6 +29,9 @@ const forever = (): Promise<void> => new Promise(() => undefined);
 const planOf = (kind: OperationKind, title: string = kind) =>
   ({ kind, title, result: 'It is done.', cancellable: true, locks: ['prod'], clusterId: 'prod' }) as const;
 
+const localize = (root: string, node: string, script: string): string =>
+  script.replaceAll(MARK_DIRECTORY, join(root, node)).replaceAll('/proc/uptime', join(root, 'uptime'));
+
 function openScene(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-operations-'));
   const opened: Operations[] = [];
@@ -28,10 +41,7 @@ function openScene(t: TestContext) {
   setUptime(100);
   const connect = (name: string) => ({
     async exec(script: string) {
-      const local = script
-        .replaceAll(MARK_DIRECTORY, join(root, name))
-        .replaceAll('/proc/uptime', join(root, 'uptime'));
-      const ran = run('sh', ['-c', local]);
+      const ran = run('sh', ['-c', localize(root, name, script)]);
       running.add(ran);
       return { ...(await ran), code: 0 };
     },
@@ -86,7 +96,7 @@ test('the mark is gone when the operation has ended, and so is its file', async 
   const operations = open('ann');
   for (const steps of [async () => undefined, () => Promise.reject(new Error('It broke.'))]) {
     await operations.wait(operations.start(planOf('join'), steps));
-    assert.deepEqual([listMarked(), readdirSync(join(root, 'ann/operations'))], [[], []]);
+    assert.deepEqual([listMarked(), globSync('ann/operations/*.json', { cwd: root })], [[], []]);
   }
   assert.deepEqual(
     operations.views().map(({ outcome }) => outcome),
@@ -107,6 +117,26 @@ test('the mark of a dead owner expires for others, and does not delay its own co
   assert.match((await findRefusal(open('bob'), planOf('drill'))) ?? '', /"remove-node" is in progress/);
   setUptime(130);
   assert.equal(await findRefusal(open('bob'), planOf('drill')), null);
+});
+
+test('a mark ends at once with the SSH connection of its owner', async (t) => {
+  const { open, root } = openScene(t);
+  // The kernel names a process after the file by which it was started.
+  symlinkSync('/bin/sh', join(root, 'sshd-session'));
+  const server = spawn(join(root, 'sshd-session'), ['-c', 'while read -r file; do sh "$file"; echo; done']);
+  t.after(() => server.kill());
+  async function exec(script: string) {
+    writeFileSync(join(root, 'script'), localize(root, 'a', script));
+    server.stdin.write(`${join(root, 'script')}\n`);
+    await once(server.stdout, 'data');
+    return { code: 0, stdout: '', stderr: '' };
+  }
+  const mark = { id: 'op1', kind: 'join', title: 'Join', author: 'ann@laptop', effects: [], nodes: [] };
+  await new NodeMarks(() => [{ ssh: { exec } }]).take('prod', mark, () => false);
+  assert.match((await open('bob').lock.findRefusal('prod')) ?? '', /"Join" is in progress, started by ann@laptop/);
+  server.stdin.end();
+  await once(server, 'exit');
+  assert.equal(await open('bob').lock.findRefusal('prod'), null);
 });
 
 test('a repair waits for an operation that hangs, but only for ten minutes', async (t) => {

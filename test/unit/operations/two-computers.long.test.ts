@@ -134,6 +134,21 @@ for (const first of Object.keys(CHANGES))
     assert.ok(check(bob).summary.includes(title), check(bob).summary);
   });
 
+test('while the apply of one computer is on trial, the guard of another refuses a change with its author', async (t) => {
+  const { ann, bob } = await openTwoApps(t);
+  await (
+    await prepare('apply', ann)
+  )();
+  assert.ok(await until(() => ann.snapshot().operations[0]?.state !== 'running', 30_000, 50));
+  assert.equal(ann.snapshot().operations[0]?.isOpen, true);
+  const { id } = clusterOf(bob);
+  const api = bob.guardedApi();
+  await assert.rejects(api.removeNodes(id, [3], true), /\S+@\S+ is changing corosync\.conf/);
+  await assert.rejects(api.shutDownCluster(id, { killAfterS: null }), /\S+@\S+ is changing corosync\.conf/);
+  await ann.api.confirmConf(id);
+  assert.ok(await until(() => ann.snapshot().operations[0]?.outcome === 'kept', 10_000, 50));
+});
+
 test('of two drills that start at the same moment, exactly one runs, and it passes', async (t) => {
   const { ann, bob, skipUntil } = await openTwoApps(t);
   const first = await prepare('drill of link 0', ann);

@@ -1,12 +1,15 @@
-/** Reads the mark of an operation from a node. The file has one line: the uptime at which it expires, its id, and the mark as JSON. Pure. */
+/**
+ * Reads the mark of an operation from a node. The file has one line: the uptime at which the mark expires, the process with which it
+ * ends, its id, and the mark as JSON. Pure.
+ */
 import * as z from 'zod/mini';
 import type { OperationMark } from '../../health/observation/operation-mark.ts';
 
 export const MARK_DIRECTORY = '/run/ringmaster-operation';
 
-/** Prints the mark unless it has expired. The uptime needs no process, and no change of a clock affects it. */
-export const PRINT_MARK = `if read -r mark_until _ mark_text < ${MARK_DIRECTORY}/mark && read -r mark_now _ < /proc/uptime; then
-  [ "\${mark_now%.*}" -ge "$mark_until" ] || printf '%s\\n' "$mark_text"
+/** Prints the mark unless it has ended. The uptime needs no process, and no change of a clock affects it. */
+export const PRINT_MARK = `if read -r mark_until mark_pid _ mark_text < ${MARK_DIRECTORY}/mark && read -r mark_now _ < /proc/uptime; then
+  [ "\${mark_now%.*}" -ge "$mark_until" ] || [ ! -d "/proc/$mark_pid" ] || printf '%s\\n' "$mark_text"
 fi 2>/dev/null
 true`;
 
