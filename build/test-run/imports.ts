@@ -16,8 +16,7 @@ const sources = new Map<string, Source>();
 export function* reachedFrom(file: string, follows: 'when it runs' | 'with types'): Generator<Source> {
   const reached = new Set([file]);
   for (const one of reached) {
-    const source = sources.get(one) ?? read(one);
-    sources.set(one, source);
+    const source = sources.getOrInsertComputed(one, () => read(one));
     yield source;
     for (const { name, isType } of source.imports)
       if (name.startsWith('.') && name.endsWith('.ts') && (!isType || follows === 'with types'))
@@ -32,7 +31,7 @@ export function importersInProduct(): Map<string, string[]> {
     const file = path.replaceAll('\\', '/');
     for (const { name } of (sources.get(file) ?? read(file)).imports) {
       const imported = posix.join(posix.dirname(file), name);
-      if (name.startsWith('.')) importers.set(imported, [...(importers.get(imported) ?? []), file]);
+      if (name.startsWith('.')) importers.getOrInsert(imported, []).push(file);
     }
   }
   return importers;

@@ -141,9 +141,7 @@ export function rollingPart(
   const settings = new Map<string, ReturnType<typeof asStarted>>();
   function startOf(file: GuestFile, { pid, vmid }: LocalGuest): ReturnType<typeof asStarted> {
     if (pid === null) return asStarted(ports, file);
-    const known = settings.get(`${vmid} ${pid}`) ?? asStarted(ports, file);
-    settings.set(`${vmid} ${pid}`, known);
-    return known;
+    return settings.getOrInsertComputed(`${vmid} ${pid}`, () => asStarted(ports, file));
   }
 
   async function look(): Promise<NodeLook> {

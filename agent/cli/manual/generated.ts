@@ -152,7 +152,7 @@ function optionsOf(options: Table): string {
     const text = [meanings('Property', parts), sentence('Not supported', parts, ['named', 'refused'])]
       .join('\n\n')
       .trim();
-    withParts.set(text, [...(withParts.get(text) ?? []), code(numbered(name, count))]);
+    withParts.getOrInsert(text, []).push(code(numbered(name, count)));
   }
   return blocks(
     meanings('Option', options),

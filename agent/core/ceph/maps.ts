@@ -45,7 +45,7 @@ export const readOsdMap = (output: Output): OsdMap => output.json('osd dump', os
 export function tracesIn(output: Output): ReadonlyMap<string, readonly string[]> {
   const traces = new Map<string, string[]>();
   for (const [, name = '', sign = ''] of output.text('daemons').matchAll(/^(osd\.\d+|m(?:on|gr|ds)\.\S+) (\S*)$/gm))
-    traces.set(name, [...(traces.get(name) ?? []), sign]);
+    traces.getOrInsert(name, []).push(sign);
   return traces;
 }
 

@@ -159,9 +159,8 @@ export function storedNodes(document: ConfDocument): StoredNode[] {
   for (const { entry, section, path, key, wins } of storedEntries(document)) {
     if (path !== 'nodelist.node' || key === null || !wins) continue;
     const position = Number(key.split('.')[2]);
-    const one = byPosition.get(position) ?? { section, entries: [] };
+    const one = byPosition.getOrInsert(position, { section, entries: [] });
     one.entries.push(entry);
-    byPosition.set(position, one);
   }
   const placed = [...byPosition].sort(([a], [b]) => a - b).map(([, { section, entries }]) => ({ ...section, entries }));
   // Empty sections are not stored; the rules report them at their place in the file.

@@ -64,8 +64,7 @@ const plannedByDialect = perDocument((_edit: Edit) => new Map<Dialect, readonly 
 export function plannedChanges(before: string, after: string, dialect: Dialect = 'corosync3'): PlannedChange[] {
   const edit = editOf(parse(before), parse(after));
   const known = plannedByDialect(edit);
-  const planned = known.get(dialect) ?? planChanges(edit, dialect);
-  known.set(dialect, planned);
+  const planned = known.getOrInsertComputed(dialect, () => planChanges(edit, dialect));
   return [...planned];
 }
 

@@ -102,9 +102,8 @@ function keysIn(text: string): Keys {
   for (const { inside, path, section } of next) {
     for (const entry of inside.entries) {
       const id = path + entry.name;
-      const key = keys.get(id) ?? { section, entries: [] };
+      const key = keys.getOrInsert(id, { section, entries: [] });
       key.entries.push(entry);
-      keys.set(id, key);
     }
     for (const child of inside.sections) {
       const namers = NAMED_BY.get(child.path) ?? [];

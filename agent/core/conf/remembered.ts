@@ -28,8 +28,6 @@ export function perDocument<Document extends object, T extends object>(
 ): (document: Document) => T {
   const known = new WeakMap<Document, T>();
   return (document) => {
-    const result = known.get(document) ?? read(document);
-    known.set(document, result);
-    return result;
+    return known.getOrInsertComputed(document, () => read(document));
   };
 }

@@ -132,9 +132,7 @@ function writeFromKeys(cmap: Keys, inlineKey: string | undefined): string {
       const own = index === path.length - 1 ? instance : null;
       const identity = own === null ? undefined : INSTANCE_KEYS[name];
       const lines = identity === undefined ? [] : [`${identity}: ${own}`];
-      const block = parent.blocks.get(`${name} ${own}`) ?? { name, lines, blocks: new Map() };
-      parent.blocks.set(`${name} ${own}`, block);
-      return block;
+      return parent.blocks.getOrInsert(`${name} ${own}`, { name, lines, blocks: new Map() });
     }, root);
   const settings = [...settingsOf(cmap).values()];
   // The position in the nodelist is part of each key, and an empty section has one too.

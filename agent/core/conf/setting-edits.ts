@@ -36,8 +36,7 @@ export function placesOf(document: ConfDocument): Place[] {
     const index = seen.get(path) ?? 0;
     seen.set(path, index + 1);
     const suffix = link !== null ? `#${link}` : REPEATED.has(path) ? `#${index}` : '';
-    const place = places.get(path + suffix) ?? { path, suffix, link, sections: [] };
-    places.set(path + suffix, place);
+    const place = places.getOrInsert(path + suffix, { path, suffix, link, sections: [] });
     place.sections.push(section);
   }
   return [...places.values()];

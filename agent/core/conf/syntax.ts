@@ -168,7 +168,7 @@ export const sectionsAt = (document: ConfDocument, path: string): Section[] => [
 const sectionsByPath = perDocument((document: ConfDocument) => {
   const found = new Map<string, Section[]>();
   for (const section of allSections(document.root)) {
-    if (found.get(section.path)?.push(section) === undefined) found.set(section.path, [section]);
+    found.getOrInsert(section.path, []).push(section);
   }
   return found;
 });

@@ -79,9 +79,7 @@ class Findings implements TextHandlers {
   }
 
   passOver(name: string, why: string): void {
-    const names = this.passed.get(why) ?? [];
-    this.passed.set(why, names);
-    names.push(visibleLine(name));
+    this.passed.getOrInsert(why, []).push(visibleLine(name));
   }
 
   async text(name: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -131,7 +131,7 @@ export class Groups {
     this.lists = null;
     this.members.clear();
     for (const [node, groups] of told) {
-      for (const group of groups) this.members.set(group, (this.members.get(group) ?? new Set()).add(node));
+      for (const group of groups) this.members.getOrInsert(group, new Set()).add(node);
     }
     for (const group of this.shown.keys()) if (!this.members.has(group)) this.shown.delete(group);
     return [...this.members.keys()].flatMap((group) => this.show(group, null));

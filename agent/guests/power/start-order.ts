@@ -70,6 +70,6 @@ type Ordered = Pick<BootGuest, 'vmid' | 'startup'>;
 export function stopGroups<T extends Ordered>(guests: readonly T[]): T[][] {
   const groups = new Map<number, T[]>();
   for (const guest of [...guests].sort((one, other) => byOrder(other, one)))
-    groups.set(rank(guest), [...(groups.get(rank(guest)) ?? []), guest]);
+    groups.getOrInsert(rank(guest), []).push(guest);
   return [...groups.values()];
 }

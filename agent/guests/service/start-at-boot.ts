@@ -115,9 +115,7 @@ export class BootStarter {
     if (publishedMs === null) return null;
     const { clock } = this.#ports;
     // eslint-disable-next-line no-restricted-syntax -- another node has published this time; it is converted once
-    const seen = this.#seenMs.get(vmid) ?? clock.monotonic() - Math.max(0, clock.now() - publishedMs);
-    this.#seenMs.set(vmid, seen);
-    return seen;
+    return this.#seenMs.getOrInsertComputed(vmid, () => clock.monotonic() - Math.max(0, clock.now() - publishedMs));
   }
 
   /** A guest whose start has failed, and whose pause is over. */

@@ -52,8 +52,7 @@ export class OpenDirectories {
   open(inode: number): { readonly handle: number; readonly flags: number } {
     this.#last += 1;
     const handle = this.#last;
-    const cache = this.#caches.get(inode) ?? { user: null, valid: false };
-    this.#caches.set(inode, cache);
+    const cache = this.#caches.getOrInsert(inode, { user: null, valid: false });
     // Without keepCache the kernel would drop the cache that the other handle uses.
     if (cache.user !== null) {
       this.#open.set(handle, { inode, listing: null });

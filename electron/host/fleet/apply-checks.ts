@@ -103,8 +103,7 @@ export class ApplyChecks {
 
   #observe(cluster: ClusterState): Entry {
     const { configVersion, id, reportedBy, trial } = cluster;
-    const entry = this.#entries.get(id) ?? newEntry();
-    this.#entries.set(id, entry);
+    const entry = this.#entries.getOrInsertComputed(id, newEntry);
     const course = trial === undefined ? '' : JSON.stringify([trial.id, trial.phase, trial.lost, trial.linksLost]);
     const state = `${configVersion} ${reportedBy !== null} ${cluster.facts.stoppedTrial?.decided}`;
     if (course !== entry.course) {

@@ -36,9 +36,7 @@ export interface ReportedHost extends ObservedHost, Pick<Heard, 'heardMs' | 'rep
 const converted = new WeakMap<NodeReport, Observation>();
 
 export function observeReport(report: NodeReport, reportedMs: number): Observation {
-  const observation = converted.get(report) ?? observeAgent(report, reportedMs);
-  converted.set(report, observation);
-  return observation;
+  return converted.getOrInsertComputed(report, () => observeAgent(report, reportedMs));
 }
 
 export function observedHostOf(host: HostReport): ReportedHost {

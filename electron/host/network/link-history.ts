@@ -82,15 +82,14 @@ export class LinkHistories {
     for (const [id, clusterId] of clusterOf) {
       const host = this.#fleet.host(id);
       if (clusterId === null || !host.answers) continue;
-      const kept = this.#recorded.get(id) ?? {
+      const kept = this.#recorded.getOrInsert(id, {
         clusterId,
         recorder: new LinkRecorder(),
         rows: [],
         ms: 0,
         reportedMs: 0,
         hasLinks: false,
-      };
-      this.#recorded.set(id, kept);
+      });
       if (kept.reportedMs === host.reportedMs) continue;
       kept.reportedMs = host.reportedMs;
       kept.hasLinks = !keepsItsOwn(host);

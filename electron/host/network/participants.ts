@@ -54,8 +54,7 @@ export function clusterParticipants(
     for (const { link, address } of member.addresses) {
       const candidates = [address, ...resolve(address)].map(plainAddress);
       const found = reportOf(member.hostId)?.addresses.find((own) => candidates.includes(plainAddress(own.address)));
-      if (found !== undefined)
-        networks.set(link, (networks.get(link) ?? new Set()).add(networkOf(found.address, found.prefix)));
+      if (found !== undefined) networks.getOrInsert(link, new Set()).add(networkOf(found.address, found.prefix));
     }
   }
   const newcomers = free.map((host, index): Participant => ({
@@ -79,7 +78,7 @@ export function freeParticipants(hosts: readonly Host[], portOf: Ports): Partici
   for (const { id, report } of hosts) {
     for (const { address, prefix } of listStableAddresses(report?.addresses ?? [])) {
       const network = networkOf(address, prefix);
-      networks.set(network, (networks.get(network) ?? new Map<string, string>()).set(id, address));
+      networks.getOrInsert(network, new Map<string, string>()).set(id, address);
     }
   }
   const shared = [...networks.values()]

@@ -215,9 +215,7 @@ const unlocked = new Map<string, ParsedKey | Error>();
 function readKey(text: Buffer, passphrase: string | null): ParsedKey | Error {
   if (passphrase === null) return parseKeyFile(text, null);
   const id = createHash('sha256').update(text).update('\0').update(passphrase).digest('hex');
-  const known = unlocked.get(id) ?? parseKeyFile(text, passphrase);
-  unlocked.set(id, known);
-  return known;
+  return unlocked.getOrInsertComputed(id, () => parseKeyFile(text, passphrase));
 }
 
 export type ReadSecret = (question: SecretQuestion) => string | null;

@@ -73,7 +73,7 @@ export function parseKnownHosts(text: string, file: string): KnownHostsFile {
     if (marker === '@cert-authority') authorities.push(line);
     else if (isHashed) hashed.push(line);
     else if (/[*?!]/.test(names)) patterns.push(line);
-    else for (const name of line.patterns) plain.set(name, [...(plain.get(name) ?? []), line]);
+    else for (const name of line.patterns) plain.getOrInsert(name, []).push(line);
   });
   return { plain, patterns, hashed, authorities, unhashed: new Map() };
 }

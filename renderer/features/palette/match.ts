@@ -55,9 +55,7 @@ interface Texts {
 
 const known = new WeakMap<Findable, Texts>();
 function textsOf(item: Findable): Texts {
-  let texts = known.get(item);
-  if (texts === undefined) known.set(item, (texts = { text: targetOf(item.text), also: targetOf(item.also ?? '') }));
-  return texts;
+  return known.getOrInsertComputed(item, () => ({ text: targetOf(item.text), also: targetOf(item.also ?? '') }));
 }
 
 function hasLetters(text: string, word: string): boolean {

@@ -100,7 +100,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
 const known = new Map<string, readonly string[]>();
 
 export function termsOf(text: string): readonly string[] {
-  const terms = known.get(text) ?? BY_TEXT.flatMap(([pattern, words]) => (pattern.test(text) ? split(words) : []));
-  known.set(text, terms);
-  return terms;
+  return known.getOrInsertComputed(text, () =>
+    BY_TEXT.flatMap(([pattern, words]) => (pattern.test(text) ? split(words) : [])),
+  );
 }

@@ -117,8 +117,7 @@ export function sortUses(found: readonly FoundLine[], names: NodeNames): NameUse
     const blocker = findBlocker(use, names);
     if (blocker !== null) blockers.add(blocker);
     else if (next !== line) edits.push({ path, line, next });
-    else if (isMention(line, names.from))
-      others.set(path, (others.get(path) ?? new Set<string>()).add(excerptOf(line, names.from)));
+    else if (isMention(line, names.from)) others.getOrInsert(path, new Set<string>()).add(excerptOf(line, names.from));
   }
   return { edits, blockers: [...blockers], others: [...others].map(describeMentions) };
 }

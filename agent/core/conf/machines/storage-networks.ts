@@ -29,7 +29,7 @@ export function readStorageServers(output: string): StorageServer[] {
       kind === 'ESTAB' ? BY_PORT[peer.replace(/.*:/, '')] : kind === 'mounted' ? BY_FILE_SYSTEM[type] : undefined;
     const address = endpoint.replace(/:[^:]*$/, '').replace(/^\[(::ffff:(?=\d+\.))?|\]$/g, '');
     if (protocol !== undefined && familyOf(address) !== null && specialOf(address) === null)
-      servers.set(address, servers.get(address) ?? { address, protocol });
+      servers.getOrInsert(address, { address, protocol });
   }
   return [...servers.values()];
 }

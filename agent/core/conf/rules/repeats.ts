@@ -11,7 +11,7 @@ export function mergeRepeats(found: readonly Diagnostic[]): Diagnostic[] {
     const { rule, severity, message, why, fix } = finding;
     const isLocal = fix?.edits.every(({ line }) => line === finding.line) ?? true;
     const key = severity === 'error' || !isLocal ? finding : [rule, severity, message, why, fix?.title].join('\n');
-    if (groups.get(key)?.push(finding) === undefined) groups.set(key, [finding]);
+    groups.getOrInsert(key, []).push(finding);
   }
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined || others.length === 0) return first ?? [];

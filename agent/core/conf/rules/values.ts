@@ -70,11 +70,9 @@ const unusedKeys = new WeakMap<Section, string[]>();
 
 /** The candidates for a misspelled key. A second line of a key would silently override the first. */
 function listUnusedKeys(section: Section): string[] {
-  const unused =
-    unusedKeys.get(section) ??
-    keysOf(section.path).flatMap(({ name }) => (section.entries.some((entry) => entry.name === name) ? [] : name));
-  unusedKeys.set(section, unused);
-  return unused;
+  return unusedKeys.getOrInsertComputed(section, () =>
+    keysOf(section.path).flatMap(({ name }) => (section.entries.some((entry) => entry.name === name) ? [] : name)),
+  );
 }
 
 function reportUnknownKey(section: Section, entry: Entry, report: Report): void {

@@ -228,9 +228,7 @@ const knownFamilies = new WeakMap<AddressMatch, ReadonlySet<4 | 6>>();
 const knownMixed = new WeakMap<readonly Match[], boolean>();
 
 function familiesOf(side: AddressMatch): ReadonlySet<4 | 6> {
-  const found = knownFamilies.get(side) ?? new Set(side.within.map(({ family }) => family));
-  knownFamilies.set(side, found);
-  return found;
+  return knownFamilies.getOrInsertComputed(side, () => new Set(side.within.map(({ family }) => family)));
 }
 
 function isMixed({ source, target }: Match): boolean {
@@ -242,8 +240,7 @@ function isMixed({ source, target }: Match): boolean {
 
 /** Finds rules from an IPv4 address to an IPv6 address, or the reverse: no packet matches them. */
 function mixedFamilies(rule: Rule, matches: readonly Match[]): Diagnostic[] {
-  const isImpossible = knownMixed.get(matches) ?? matches.some(isMixed);
-  knownMixed.set(matches, isImpossible);
+  const isImpossible = knownMixed.getOrInsertComputed(matches, () => matches.some(isMixed));
   const why = 'The rule mixes IPv4 and IPv6 addresses.';
   return isImpossible ? [finding('warning', 'mixed-families', rule, 'This rule never matches.', why)] : [];
 }

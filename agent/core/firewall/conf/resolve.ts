@@ -65,13 +65,11 @@ function definitionsOf(cluster: FirewallFile): Definitions {
   const byName = <T extends { readonly name: Word }>(all: readonly T[]): Map<string, T[]> =>
     Map.groupBy(all, ({ name }) => name.text.toLowerCase());
   const { aliases, groups, sets } = cluster;
-  const found = knownDefinitions.get(cluster) ?? {
+  return knownDefinitions.getOrInsertComputed(cluster, () => ({
     aliases: byName(aliases),
     sets: byName(sets),
     groups: byName(groups),
-  };
-  knownDefinitions.set(cluster, found);
-  return found;
+  }));
 }
 
 /** Splits `dc/office` and `guest/office` into the files to search, in their order, and the plain name. */
@@ -95,9 +93,7 @@ const knownClusterNames = new WeakMap<Names, Names>();
 /** The sets and groups of the cluster do not see the names of a guest. */
 function ofCluster(names: Names): Names {
   if (names.guest === undefined) return names;
-  const found = knownClusterNames.get(names) ?? { cluster: names.cluster, localNetwork: names.localNetwork };
-  knownClusterNames.set(names, found);
-  return found;
+  return knownClusterNames.getOrInsert(names, { cluster: names.cluster, localNetwork: names.localNetwork });
 }
 
 /** Proxmox VE fills these sets from its software-defined networks. Here they are empty. */
@@ -109,8 +105,7 @@ const knownSets = new WeakMap<Names, Map<string, AddressMatch | null>>();
 /** `+office` and `+dc/office`; also the plain name of a set. */
 export function membersOf(names: Names, name: string): AddressMatch | null {
   const plain = name.replace(/^\+/, '');
-  const known = knownSets.get(names) ?? new Map<string, AddressMatch | null>();
-  knownSets.set(names, known);
+  const known = knownSets.getOrInsert(names, new Map<string, AddressMatch | null>());
   if (!known.has(plain)) {
     const entries = setEntries(names, plain);
     known.set(plain, entries === null ? null : byLongestPrefix(entries));
@@ -157,11 +152,8 @@ function resolveGroup(names: Names, group: Word): Result<readonly Match[], Unkno
   const plain = group.text.toLowerCase();
   const found = definitionsOf(names.cluster).groups.get(plain)?.at(-1);
   if (found === undefined) return unknown(group, 'unknown-group', `There is no [group ${group.text}] in cluster.fw.`);
-  const known = knownGroups.get(names) ?? new Map<string, Result<readonly Match[], Unknown>>();
-  knownGroups.set(names, known);
-  const matches = known.get(plain) ?? readGroup(ofCluster(names), found);
-  known.set(plain, matches);
-  return matches;
+  const known = knownGroups.getOrInsert(names, new Map<string, Result<readonly Match[], Unknown>>());
+  return known.getOrInsertComputed(plain, () => readGroup(ofCluster(names), found));
 }
 
 function readGroup(names: Names, { rules }: Group): Result<readonly Match[], Unknown> {

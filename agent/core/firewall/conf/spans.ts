@@ -13,9 +13,7 @@ const known = { 4: new WeakMap<AddressMatch, Span[]>(), 6: new WeakMap<AddressMa
 /** The addresses of one family that match. */
 export function spansOf(match: AddressMatch, family: 4 | 6): readonly Span[] {
   const of = (ranges: readonly AddressRange[]): Span[] => joined(ranges.filter((range) => range.family === family));
-  const found = known[family].get(match) ?? without(of(match.within), of(match.except));
-  known[family].set(match, found);
-  return found;
+  return known[family].getOrInsertComputed(match, () => without(of(match.within), of(match.except)));
 }
 
 /** Tells whether one of the sorted spans holds all of `inner`. */

@@ -32,9 +32,7 @@ export class NamedSets {
 
   /** Returns `{ ELEMENTS }` or `@NAME`. */
   ports(ranges: readonly PortRange[]): string {
-    const text = this.#ports.get(ranges) ?? this.#refer('inet_service', portElements(ranges));
-    this.#ports.set(ranges, text);
-    return text;
+    return this.#ports.getOrInsertComputed(ranges, () => this.#refer('inet_service', portElements(ranges)));
   }
 
   /** The lines that declare the sets. They must stand in the table before the rules. */

@@ -81,9 +81,7 @@ export function readConnections(output: string, node: string, facts: Pick<FlowFa
   });
   const ends = new Map<string, FlowEnd>();
   const endOf = ({ address }: Place): FlowEnd => {
-    const end = ends.get(address) ?? (own.has(address) ? { node, address } : endAt(facts, address));
-    ends.set(address, end);
-    return end;
+    return ends.getOrInsertComputed(address, () => (own.has(address) ? { node, address } : endAt(facts, address)));
   };
   const flows = [...tracked, ...ofSockets]
     .filter(({ from, to }) => own.has(from.address) !== own.has(to.address))

@@ -13,9 +13,7 @@ function listUnloadedKeys(host: Observation): string[] {
   // Our agent also has a status for a Corosync that is down.
   const isRunning = host.engine.state === 'known' && host.runningConf.state === 'known';
   if (corosyncMajorOf(host) !== 3 || conf === null || !isRunning) return [];
-  const keys = cache.get(host) ?? findDrift(conf, runningKeysOf(host));
-  cache.set(host, keys);
-  return keys;
+  return cache.getOrInsertComputed(host, () => findDrift(conf, runningKeysOf(host)));
 }
 
 /** A clause for each setting that runs with another value than the file has. */

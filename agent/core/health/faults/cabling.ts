@@ -204,16 +204,14 @@ const cabledNodes = new WeakMap<Facts, CabledNode[]>();
 /** The links of a single node carry no traffic. */
 function listCabledNodes(facts: Facts): CabledNode[] {
   const { nodes } = facts;
-  const cabled =
-    cabledNodes.get(facts) ??
+  return cabledNodes.getOrInsertComputed(facts, () =>
     nodes.flatMap((node) => {
       const cabling = nodes.length > 1 ? findCabling(node, nodes) : null;
       return cabling === null
         ? []
         : { ...cabling, nodeId: node.nodeId, name: node.name, linkCount: node.addresses.length };
-    });
-  cabledNodes.set(facts, cabled);
-  return cabled;
+    }),
+  );
 }
 
 const entry = (id: FaultId, severity: Severity, rule: CablingRule, explanation: string, fixSummary: string) =>

@@ -219,10 +219,9 @@ export function predictResources(loss: PacemakerLoss, evidence: PacemakerEvidenc
   const isStuck = (workload: Workload): boolean => fencing?.isKnown === true && isOnLost(workload);
   const outcomes = new Map<Workload, Outcome>();
   const placeOf = (workload: Workload): Outcome => {
-    const outcome =
-      outcomes.get(workload) ?? applyTransition(workload, isStuck(workload) ? NO_ACTIONS : transition, lost);
-    outcomes.set(workload, outcome);
-    return outcome;
+    return outcomes.getOrInsertComputed(workload, () =>
+      applyTransition(workload, isStuck(workload) ? NO_ACTIONS : transition, lost),
+    );
   };
   const { constraints, failedProbes } = evidence;
   const scene = { status, workloads, constraints, failedProbes, lost: failed, placeOf };

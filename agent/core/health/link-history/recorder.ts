@@ -73,8 +73,7 @@ export class LinkRecorder {
       const { probes, ...next } = growth(path, former);
       known.set(key, { path, lost: next.lost });
       if (open === null) continue;
-      const sum = open.sums.get(key) ?? emptySum(path);
-      open.sums.set(key, sum);
+      const sum = open.sums.getOrInsertComputed(key, () => emptySum(path));
       sum.probes += probes;
       sum.lost += next.newlyLost;
       const us = recentLatency(path, former?.path);

@@ -450,7 +450,7 @@ function subnets(plan: TestedHosts, { links }: ProbeResult, link: number): Found
     const address = on.address(host)?.address;
     if (number !== link || prefix === null || address === undefined) continue;
     const network = networkOf(address, prefix);
-    networks.set(network, [...(networks.get(network) ?? []), host]);
+    networks.getOrInsert(network, []).push(host);
   }
   if (networks.size < 2) return [];
   const smallFirst = [...networks].sort(([, a], [, b]) => a.length - b.length);

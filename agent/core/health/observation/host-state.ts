@@ -34,9 +34,7 @@ const keyMaps = new WeakMap<object, ReadonlyMap<string, string>>();
 /** The keys of the running Corosync. Empty when it does not run, or has not answered. */
 export function runningKeysOf({ runningConf }: Pick<Observation, 'runningConf'>): ReadonlyMap<string, string> {
   if (runningConf.state !== 'known') return NO_KEYS;
-  const keys = keyMaps.get(runningConf.value) ?? new Map(Object.entries(runningConf.value));
-  keyMaps.set(runningConf.value, keys);
-  return keys;
+  return keyMaps.getOrInsertComputed(runningConf.value, () => new Map(Object.entries(runningConf.value)));
 }
 
 /** `daemon` is the name of a process, such as `pacemakerd`. */

@@ -10,9 +10,7 @@ export function lookUpBy<Item>(keysOf: (item: Item) => string | readonly string[
     const index = new Map<string, number[]>();
     for (const [position, item] of items.entries())
       for (const key of [keysOf(item)].flat()) {
-        const positions = index.get(key) ?? [];
-        positions.push(position);
-        index.set(key, positions);
+        index.getOrInsert(key, []).push(position);
       }
     indexes.set(items, index);
     return index;

@@ -39,14 +39,12 @@ const policies = new WeakMap<object, LinkPolicy>();
 function findPolicy({ observation, status }: Reporter): LinkPolicy | null {
   const keys = valueOf(observation.runningConf);
   if (keys !== null) {
-    const policy =
-      policies.get(keys) ??
+    return policies.getOrInsertComputed(keys, () =>
       readLinkPolicy(
         parse(recoverRunningConf(runningKeysOf(observation), [])),
         dialectOf(corosyncMajorOf(observation)),
-      );
-    policies.set(keys, policy);
-    return policy;
+      ),
+    );
   }
   // Our agent reports no running keys. Its file stands for them while the engine runs that version.
   const text = observation.source === 'agent' ? valueOf(observation.diskConf) : null;

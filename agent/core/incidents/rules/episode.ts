@@ -156,8 +156,7 @@ export function coveredBy(episodes: readonly Pick<Episode, 'nodes' | keyof Span>
   const ofNodes = new Map<string, (timeMs: number) => boolean>();
   const episodesOn = (node: string): Span[] => episodes.filter(({ nodes }) => nodes.includes(node));
   return (node, timeMs) => {
-    let covered = ofNodes.get(node);
-    if (covered === undefined) ofNodes.set(node, (covered = coveredAt(episodesOn(node), marginMs)));
+    const covered = ofNodes.getOrInsertComputed(node, () => coveredAt(episodesOn(node), marginMs));
     return covered(timeMs);
   };
 }

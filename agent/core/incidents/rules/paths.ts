@@ -32,8 +32,7 @@ export function pathFinder(timeline: Timeline): (line: Entry<'link' | 'loss' | '
   const known = new Map<string, Path[]>();
   return ({ node: from, sign: { peer, link } }) => {
     const to = timeline.nameOf(peer);
-    let own = known.get(from);
-    if (own === undefined) known.set(from, (own = []));
+    const own = known.getOrInsert(from, []);
     let path = own.find((one) => one.link === link && one.to === to);
     if (path === undefined) own.push((path = { from, to, link, pair: [from, to] }));
     return path;

@@ -116,7 +116,7 @@ export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[
     if (own.length === 0 && file.refusal === null) {
       const stem = stemOf(file.name);
       const name = listedAs(stem) ?? (file.isRead ? stem : undefined);
-      if (name !== undefined) logs.set(name, logs.get(name) ?? []);
+      if (name !== undefined) logs.getOrInsert(name, []);
     }
     for (const track of own) {
       // A central syslog has many hosts that have nothing to do with the cluster.
@@ -128,7 +128,7 @@ export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[
       )
         continue;
       const name = spellings.learn(ownerOf(track));
-      logs.set(name, [...(logs.get(name) ?? []), track]);
+      logs.getOrInsert(name, []).push(track);
     }
   }
   const strangers = [...logs].flatMap(([name, own]) =>
@@ -145,7 +145,7 @@ export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[
     { listedAt, spelled: (name) => spellings.learn(name) },
   );
   for (const [name, better] of ids.aliases) {
-    logs.set(better, [...(logs.get(better) ?? []), ...(logs.get(name) ?? [])]);
+    logs.getOrInsert(better, []).push(...(logs.get(name) ?? []));
     logs.delete(name);
   }
   const named = new Set([...listed.map(({ name }) => name), ...logs.keys(), ...ids.names()]);
@@ -161,10 +161,9 @@ export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[
   // The rules ask for these very often.
   const names = new Map<Peer, string>();
   const nameOf = (peer: Peer): string => {
-    let name = names.get(peer);
-    if (name === undefined)
-      names.set(peer, (name = typeof peer === 'number' ? ids.nameOf(peer) : (spellings.known(peer) ?? peer)));
-    return name;
+    return names.getOrInsertComputed(peer, () =>
+      typeof peer === 'number' ? ids.nameOf(peer) : (spellings.known(peer) ?? peer),
+    );
   };
   const idsByName = new Map([...named].map((name) => [name, ids.idOf(name)]));
   return {

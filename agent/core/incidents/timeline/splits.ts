@@ -207,8 +207,8 @@ export function followRings(timeline: Timeline): Rings {
     let pair = pairs.get(a)?.get(b);
     if (pair !== undefined) return pair;
     pair = { parting: null, together: null };
-    pairs.set(a, (pairs.get(a) ?? new Map<string, Pair>()).set(b, pair));
-    pairs.set(b, (pairs.get(b) ?? new Map<string, Pair>()).set(a, pair));
+    pairs.getOrInsert(a, new Map<string, Pair>()).set(b, pair);
+    pairs.getOrInsert(b, new Map<string, Pair>()).set(a, pair);
     return pair;
   };
   const splits: Split[] = [];

@@ -74,8 +74,7 @@ function byKind(entries: readonly Entry[]): Map<SignKind, KindList> {
   const lists = new Map<SignKind, KindList>();
   for (const entry of entries) {
     const { kind } = entry.sign;
-    let list = lists.get(kind);
-    if (list === undefined) lists.set(kind, (list = { entries: [], times: [], at: 0 }));
+    const list = lists.getOrInsert(kind, { entries: [], times: [], at: 0 });
     list.entries.push(entry);
     list.times.push(entry.timeMs);
   }

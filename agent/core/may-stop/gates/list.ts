@@ -39,9 +39,7 @@ export type NodeWork = Readonly<Partial<Told>> & { readonly doubts: readonly str
 function askingOnce(node: AskedNode): AskedNode {
   const answers = new Map<string, Promise<string>>();
   const shell = (script: string): Promise<string> => {
-    const answer = answers.get(script) ?? node.shell(script);
-    answers.set(script, answer);
-    return answer;
+    return answers.getOrInsertComputed(script, () => node.shell(script));
   };
   return { ...node, shell };
 }

@@ -162,7 +162,7 @@ export class Mesh {
     const behind = new Map<NodeId, NodeId[]>();
     for (const node of carried.targets) {
       const neighbour = next(node);
-      if (neighbour !== null) behind.set(neighbour, [...(behind.get(neighbour) ?? []), node]);
+      if (neighbour !== null) behind.getOrInsert(neighbour, []).push(node);
     }
     const most = targetsThatFit(carried.payload.length, this.#payload);
     return [...behind].flatMap(([neighbour, nodes]) => {

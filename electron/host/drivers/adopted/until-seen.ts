@@ -52,8 +52,7 @@ export async function untilSeen(
     readMs = now;
     if (progress.kind === 'seen') return;
     if (progress.kind === 'failed') throw new Error(progress.why);
-    const first = since.get(progress.why) ?? now;
-    since.set(progress.why, first);
+    const first = since.getOrInsert(progress.why, now);
     if (now - first > progress.withinMs) throw new Error(resultNotSeen(progress.why, progress.withinMs / 1000));
     onWaiting(progress);
   }

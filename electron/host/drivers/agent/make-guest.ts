@@ -22,8 +22,7 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
   const hostId = hostOfNode(fleet, id, node, name).id;
   const target = kind === 'clone' ? request.target : node;
   const targetId = hostOfNode(fleet, id, target, name).id;
-  const promised = promisedIn.get(id) ?? new Set();
-  promisedIn.set(id, promised);
+  const promised = promisedIn.getOrInsert(id, new Set());
   // An operation may end during the search, after the agent has read the tree.
   const earlier = [...promised];
   const free = nextNumber(await agentOn(fleet, hostId).takenNumbers(), [...earlier, ...promised]);

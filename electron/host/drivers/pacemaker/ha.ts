@@ -45,8 +45,7 @@ function signsOf(fleet: ObservedFleet, clusterId: string, { name }: Member): str
 export async function askPacemakerHa(fleet: ObservedFleet, clusterId: string): Promise<HaAnswer | null> {
   const members = membersOf(fleet, clusterId, true);
   const signs = new Map(members.map((member) => [member, signsOf(fleet, clusterId, member)]));
-  const answers = lastAnswers.get(fleet) ?? new Map<string, { signs: string; answer: HaAnswer }>();
-  lastAnswers.set(fleet, answers);
+  const answers = lastAnswers.getOrInsert(fleet, new Map<string, { signs: string; answer: HaAnswer }>());
   answers.delete(clusterId);
   return askMembers(members, ASK_PACEMAKER, (printed, member): HaAnswer | null => {
     const [configuration = '', monitor = ''] = printed.split('\f');

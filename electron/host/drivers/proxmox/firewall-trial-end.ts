@@ -47,7 +47,7 @@ export async function rollBackTrial(id: string, reason: string, nodes: readonly 
     // The report begins with the reason, which the caller knows.
     const why = valueOf((await link.inspect().catch(() => null))?.observation.trial)?.why ?? '';
     const report = result.value.replace(why === oneLine(reason) ? why : '', '').trim();
-    byReport.set(report, [...(byReport.get(report) ?? []), name]);
+    byReport.getOrInsert(report, []).push(name);
   }
   await Promise.allSettled(nodes.map(({ host }) => host.release(id)));
   return [...[...byReport].map(([report, names]) => `${names.join(', ')}: ${report}`), ...failures].join(' ');

@@ -78,8 +78,7 @@ async function askWhenChanged<T>(
     ],
     (key, value: unknown) => (key === 'timestamp' ? undefined : value),
   );
-  const answers = keptAnswers.get(fleet) ?? new Map<string, KeptAnswer>();
-  keptAnswers.set(fleet, answers);
+  const answers = keptAnswers.getOrInsert(fleet, new Map<string, KeptAnswer>());
   const key = `${clusterId} ${script}`;
   let kept = answers.get(key);
   if (kept?.signs !== signs || performance.now() >= kept.untilMs) {

@@ -58,9 +58,7 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
   const answers = new Map<string, Promise<string>>();
   const askNode: AskNode = (node, script) => {
     const own = membersOf(fleet, clusterId).filter(({ name }) => name === node);
-    const answer = answers.get(`${node} ${script}`) ?? askMembers(own, script, (printed) => printed);
-    answers.set(`${node} ${script}`, answer);
-    return answer;
+    return answers.getOrInsertComputed(`${node} ${script}`, () => askMembers(own, script, (printed) => printed));
   };
 
   return {

@@ -84,7 +84,7 @@ export function placeProblems(
   const ofNode = new Map<number, Diagnostic[]>();
   const others: Diagnostic[] = [];
   const add = <Key>(map: Map<Key, Diagnostic[]>, key: Key, problem: Diagnostic): void =>
-    void map.set(key, [...(map.get(key) ?? []), problem]);
+    void map.getOrInsert(key, []).push(problem);
   const places = placesOf(parse(text));
   const nodes = places.filter(({ path }) => path === 'nodelist.node').flatMap(({ sections }) => sections);
   for (const problem of problems) {

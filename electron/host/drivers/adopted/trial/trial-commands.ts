@@ -86,9 +86,7 @@ class Texts {
     if (text === '') return ':';
     const base = `text_${purpose.replace(/\W/g, '_')}`;
     const isTaken = [...this.#names.values()].includes(base);
-    const name = this.#names.get(text) ?? (isTaken ? `${base}_${this.#names.size + 1}` : base);
-    this.#names.set(text, name);
-    return name;
+    return this.#names.getOrInsert(text, isTaken ? `${base}_${this.#names.size + 1}` : base);
   }
 
   format(): string {
