@@ -1,5 +1,5 @@
 /** Packs a folder as a Debian package with dpkg-deb. The packages of the agent and of the app are both made here. */
-import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { runProgram } from '../agent/os/run-program.ts';
@@ -26,12 +26,12 @@ export async function packDebian(
   output: string,
   fill: (root: string) => Promise<void>,
 ): Promise<string> {
-  const root = await mkdtemp(join(tmpdir(), 'ringmaster-deb-'));
-  try {
-    await fill(root);
-    // mkdtemp and the umask may keep files from other users, and the package's root is the system's.
-    await runPacker('chmod', ['-R', 'go+rX,go-w', root]);
-    const control = `Package: ${name}
+  await using temporary = await mkdtempDisposable(join(tmpdir(), 'ringmaster-deb-'));
+  const root = temporary.path;
+  await fill(root);
+  // mkdtemp and the umask may keep files from other users, and the package's root is the system's.
+  await runPacker('chmod', ['-R', 'go+rX,go-w', root]);
+  const control = `Package: ${name}
 Version: ${version}
 Architecture: ${DEBIAN_ARCH[arch]}
 Maintainer: The Ringmaster authors <maintainers@ringmaster.invalid>
@@ -39,15 +39,12 @@ Installed-Size: ${Number.parseInt(await runPacker('du', ['-sk', root]), 10)}
 Section: admin
 Priority: optional
 ${fields}`;
-    await placeFile(join(root, 'DEBIAN', 'control'), control);
-    await chmod(join(root, 'DEBIAN'), 0o755);
-    await mkdir(output, { recursive: true });
-    const file = join(output, `${name}_${version}_${DEBIAN_ARCH[arch]}.deb`);
-    await runPacker('dpkg-deb', ['--root-owner-group', `-Z${compression}`, '--build', root, file]);
-    return file;
-  } finally {
-    await rm(root, { recursive: true, force: true });
-  }
+  await placeFile(join(root, 'DEBIAN', 'control'), control);
+  await chmod(join(root, 'DEBIAN'), 0o755);
+  await mkdir(output, { recursive: true });
+  const file = join(output, `${name}_${version}_${DEBIAN_ARCH[arch]}.deb`);
+  await runPacker('dpkg-deb', ['--root-owner-group', `-Z${compression}`, '--build', root, file]);
+  return file;
 }
 
 export async function placeFile(file: string, data: string | Buffer, mode = 0o644): Promise<void> {

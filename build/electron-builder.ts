@@ -1,5 +1,5 @@
 /** Runs electron-builder, each time in a process of its own. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BuilderRun } from './installers.ts';
@@ -11,18 +11,14 @@ const DEADLINE_MS = 90 * 60_000;
 
 /** `source` has package.json, build/ and the built dist/. Rejects with electron-builder's reason, and its output as the cause. */
 export async function runElectronBuilder({ args, config, env }: BuilderRun, source = project): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'ringmaster-builder-'));
-  try {
-    const file = join(folder, 'config.json');
-    await writeFile(file, JSON.stringify(config));
-    const program = join(project, 'node_modules', 'electron-builder', 'cli.js');
-    const removed = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
-    const command = [process.execPath, program, '--projectDir', source, '--config', file, ...args];
-    const { status, output } = await runInGroup(command, { deadlineMs: DEADLINE_MS, env: { ...removed, ...env } });
-    if (status === 0) return;
-    const reason = /(?:⨯|Error:)\s*(.+?)(?:\s+(?:failedTask|stackTrace)=.*)?$/m.exec(output)?.[1];
-    throw new Error(reason?.trim() ?? `electron-builder ended with ${status ?? 'a signal'}`, { cause: output });
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), 'ringmaster-builder-'));
+  const file = join(temporary.path, 'config.json');
+  await writeFile(file, JSON.stringify(config));
+  const program = join(project, 'node_modules', 'electron-builder', 'cli.js');
+  const removed = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
+  const command = [process.execPath, program, '--projectDir', source, '--config', file, ...args];
+  const { status, output } = await runInGroup(command, { deadlineMs: DEADLINE_MS, env: { ...removed, ...env } });
+  if (status === 0) return;
+  const reason = /(?:⨯|Error:)\s*(.+?)(?:\s+(?:failedTask|stackTrace)=.*)?$/m.exec(output)?.[1];
+  throw new Error(reason?.trim() ?? `electron-builder ended with ${status ?? 'a signal'}`, { cause: output });
 }

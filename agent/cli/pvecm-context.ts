@@ -35,7 +35,7 @@ const SLOW_ENGINE_MS = 20_000;
 /** This node is in no cluster, or the command line is wrong. */
 export const EXIT_USAGE = 2;
 
-export interface PvecmContext {
+export interface PvecmContext extends AsyncDisposable {
   readonly node: Node;
   /** Rejects with a sentence when this node is in no cluster or its engine does not run. */
   clusterStatus(): Promise<EngineStatus>;
@@ -45,7 +45,6 @@ export interface PvecmContext {
   watcher(options: JsonOption): Watcher;
   /** The exit code; 0 unless a command sets another one. */
   exitCode: number;
-  close(): Promise<void>;
 }
 
 export interface NodeState {
@@ -153,7 +152,7 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       },
     }),
     exitCode: 0,
-    close: async () => {
+    [Symbol.asyncDispose]: async () => {
       tree.close();
       await engine.close();
     },

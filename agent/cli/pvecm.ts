@@ -33,7 +33,7 @@ import { complain, print } from './terminal.ts';
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
-  const context = openContext(layout, interrupted.signal);
+  await using context = openContext(layout, interrupted.signal);
   try {
     await pvecmProgram(context).parseAsync(args.map(longOption), { from: 'user' });
     return context.exitCode;
@@ -41,8 +41,6 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
     complain(`pvecm: ${messageOf(error)}\n`);
     return error instanceof NotInCluster ? EXIT_USAGE : 1;
-  } finally {
-    await context.close();
   }
 }
 

@@ -19,16 +19,12 @@ const olderFile = ({ home }: Home): string => join(home, 'link-history.old.jsonl
 
 /** Reads no more than this agent writes, whatever has happened to the file. */
 async function contentsOf(file: string): Promise<{ text: string; bytes: number }> {
-  const handle = await open(file).catch((error: unknown) => (isMissing(error) ? null : Promise.reject(error)));
+  await using handle = await open(file).catch((error: unknown) => (isMissing(error) ? null : Promise.reject(error)));
   if (handle === null) return { text: '', bytes: 0 };
-  try {
-    const { size } = await handle.stat();
-    const buffer = Buffer.alloc(Math.min(size, 2 * MAX_FILE_BYTES));
-    await handle.read(buffer, 0, buffer.length, size - buffer.length);
-    return { text: buffer.toString('utf8'), bytes: size };
-  } finally {
-    await handle.close();
-  }
+  const { size } = await handle.stat();
+  const buffer = Buffer.alloc(Math.min(size, 2 * MAX_FILE_BYTES));
+  await handle.read(buffer, 0, buffer.length, size - buffer.length);
+  return { text: buffer.toString('utf8'), bytes: size };
 }
 
 /** The oldest row comes first. */

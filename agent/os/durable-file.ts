@@ -144,12 +144,8 @@ export function syncDirectory(path: string): void {
 
 /** Syncs a file or a directory without blocking the thread. */
 export async function syncLater(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, 'r');
+  await handle.sync();
 }
 
 /** Null where the file does not exist. */

@@ -45,17 +45,8 @@ async function ask<T>(
   withinMs: number,
   call: (pmxcfs: SocketClient<EngineInPmxcfs>['remote']) => Promise<T>,
 ): Promise<T | null> {
-  let client;
-  try {
-    client = await connectSocket<EngineInPmxcfs>(fileSystemSocket, {}, withinMs);
-  } catch {
-    return null;
-  }
-  try {
-    return await call(client.remote);
-  } finally {
-    client.close();
-  }
+  using client = await connectSocket<EngineInPmxcfs>(fileSystemSocket, {}, withinMs).catch(() => null);
+  return client === null ? null : await call(client.remote);
 }
 
 /** Never rejects. */

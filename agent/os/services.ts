@@ -67,21 +67,14 @@ function explainSilence(error: unknown): never {
 
 function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Services {
   const call = async <T>(ask: (remote: SupervisorControl) => T | Promise<T>, withinMs = CHANGE_MS): Promise<T> => {
-    let client;
-    try {
-      client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, withinMs);
-    } catch {
+    using client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, withinMs).catch(() => {
       throw new Error(
         `the agent's supervisor is not running on ${layout.hostname}. ` +
           `Start it with: ${layout.home}/current/ringmaster-agent supervise --detach`,
       );
-    }
-    try {
-      // The proxy has the methods of the interface, and returns promises.
-      return await ask(client.remote as unknown as SupervisorControl);
-    } finally {
-      client.close();
-    }
+    });
+    // The proxy has the methods of the interface, and returns promises.
+    return await ask(client.remote as unknown as SupervisorControl);
   };
   const change = (verb: ServiceVerb, name: ServiceName, options?: ChangeOptions): Promise<void> => {
     if (name === 'guests' && verb !== 'stop') noteGuests(layout);

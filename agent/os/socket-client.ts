@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { type BirpcReturn, createBirpc } from 'birpc';
 import { jsonLines } from './json-lines.ts';
 
-export interface SocketClient<Remote extends object> {
+export interface SocketClient<Remote extends object> extends Disposable {
   readonly remote: BirpcReturn<Remote, object>;
   /** Resolves when the connection has ended, from either side. */
   readonly closed: Promise<void>;
@@ -32,15 +32,12 @@ export function connectSocket<Remote extends object>(
         ended();
       });
       const remote = createBirpc<Remote, object>(local, { ...channel, timeout: timeoutMs });
-      resolve({
-        remote,
-        closed,
-        close: () => {
-          remote.$close();
-          socket.destroy();
-          ended();
-        },
-      });
+      const close = (): void => {
+        remote.$close();
+        socket.destroy();
+        ended();
+      };
+      resolve({ remote, closed, close, [Symbol.dispose]: close });
     });
   });
 }

@@ -38,19 +38,15 @@ export function addAcknowledgeCommand(program: Command): void {
 }
 
 async function run(targets: readonly string[], options: Choices & LoginOptions): Promise<Outcome> {
-  const session = new Session(targets, options, 'change');
-  try {
-    await session.connect();
-    session.requireCluster(true);
-    await session.examine();
-    const { cluster, gaps, isComplete } = session.requireCluster(true);
-    // A node that was not read may have further events, or the proof that a fencing did not work.
-    if (!isComplete) throw new Error(`Nothing was acknowledged. ${gaps.join(' ')}`);
-    gaps.forEach((gap) => progress(gap));
-    return await acknowledgeEvents(session, cluster, options);
-  } finally {
-    session.close();
-  }
+  using session = new Session(targets, options, 'change');
+  await session.connect();
+  session.requireCluster(true);
+  await session.examine();
+  const { cluster, gaps, isComplete } = session.requireCluster(true);
+  // A node that was not read may have further events, or the proof that a fencing did not work.
+  if (!isComplete) throw new Error(`Nothing was acknowledged. ${gaps.join(' ')}`);
+  gaps.forEach((gap) => progress(gap));
+  return await acknowledgeEvents(session, cluster, options);
 }
 
 export async function acknowledgeEvents(

@@ -70,14 +70,10 @@ async function read(targets: readonly string[], options: LoginOptions, reader: R
 }
 
 const readClusters: Reader = async (targets, options) => {
-  const session = new Session(targets, options);
-  try {
-    await session.connect();
-    await session.examine();
-    return session.listSubjects();
-  } finally {
-    session.close();
-  }
+  using session = new Session(targets, options);
+  await session.connect();
+  await session.examine();
+  return session.listSubjects();
 };
 
 async function packFile(path: string): Promise<CaptureFile> {
@@ -87,16 +83,12 @@ async function packFile(path: string): Promise<CaptureFile> {
 
 /** The files are opened together, because each node of a cluster may have one. */
 const readFiles: Reader = async (paths, options) => {
-  const session = new Session([], options);
-  try {
-    await session.api.openCapture(await Promise.all(paths.map(packFile)));
-    return (session.snapshot().captures ?? []).flatMap(({ alteration, clusters, lastMs, partial }) => {
-      const date = partial === undefined ? new Date(lastMs).toISOString() : partial.date;
-      const age = `This is the state in the file${date === null ? '' : `, as of ${date}`}.`;
-      const gaps = [...(alteration === null ? [] : [alteration]), ...(partial?.notes ?? []), age];
-      return clusters.map((cluster) => ({ targets: paths, cluster, gaps, isComplete: alteration === null }));
-    });
-  } finally {
-    session.close();
-  }
+  using session = new Session([], options);
+  await session.api.openCapture(await Promise.all(paths.map(packFile)));
+  return (session.snapshot().captures ?? []).flatMap(({ alteration, clusters, lastMs, partial }) => {
+    const date = partial === undefined ? new Date(lastMs).toISOString() : partial.date;
+    const age = `This is the state in the file${date === null ? '' : `, as of ${date}`}.`;
+    const gaps = [...(alteration === null ? [] : [alteration]), ...(partial?.notes ?? []), age];
+    return clusters.map((cluster) => ({ targets: paths, cluster, gaps, isComplete: alteration === null }));
+  });
 };

@@ -68,6 +68,10 @@ export class Session implements Client {
     this.#backEnd.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /** A later call tries the missing targets and nodes again, and asks the user for nothing. */
   async connect(): Promise<void> {
     this.#deadlineMs = performance.now() + this.#options.timeout * 1000;

@@ -389,12 +389,8 @@ async function started(child: ChildProcess, layout: NodeLayout): Promise<number>
 /** The process that answers on the control socket, or null. (A crashed process leaves the socket's file.) */
 async function servedBy(layout: NodeLayout): Promise<number | null> {
   try {
-    const client = await connectSocket<FileSystemControl>(layout.fileSystemSocket, {}, 1_000);
-    try {
-      return (await client.remote.status()).pid;
-    } finally {
-      client.close();
-    }
+    using client = await connectSocket<FileSystemControl>(layout.fileSystemSocket, {}, 1_000);
+    return (await client.remote.status()).pid;
   } catch {
     return null;
   }

@@ -11,14 +11,10 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 2;
   }
   const { argument, name } = JSON.parse(await text(process.stdin)) as { name: keyof BridgePart; argument: never };
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    const answer = await bridgePart(context.node, layout)(name, argument).then(ok, (error: unknown) =>
-      err(messageOf(error)),
-    );
-    process.stdout.write(`\n${JSON.stringify(answer)}\n`);
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await using context = openContext(layout, new AbortController().signal);
+  const answer = await bridgePart(context.node, layout)(name, argument).then(ok, (error: unknown) =>
+    err(messageOf(error)),
+  );
+  process.stdout.write(`\n${JSON.stringify(answer)}\n`);
+  return 0;
 }

@@ -20,7 +20,7 @@ import { complain, print } from '../terminal.ts';
 const EXIT_NO_GUEST = 2;
 const EXIT_FAILED = 255;
 
-export interface GuestContext {
+export interface GuestContext extends AsyncDisposable {
   readonly node: Node;
   /** The paths of this node, for the folder of sockets. */
   readonly layout: NodeLayout;
@@ -34,7 +34,6 @@ export interface GuestContext {
   own(kind: GuestKind, vmid: number): Promise<GuestFile>;
   /** The exit code; 0 unless a command sets another one. */
   exitCode: number;
-  close(): Promise<void>;
 }
 
 /** How long a command waits for the engine's first answer. */
@@ -65,7 +64,7 @@ export function openGuestContext(layout: NodeLayout, signal: AbortSignal): Guest
       if (!found.ok) throw new NoSuchGuest(found.error);
       return found.value;
     },
-    close: async () => {
+    [Symbol.asyncDispose]: async () => {
       tree.close();
       await engine.close();
     },
@@ -90,7 +89,7 @@ export async function runGuestProgram(
   // A lost console must not end the command in the middle: it has a guest to thaw, and files to remove.
   process.on('SIGHUP', () => interrupted.abort());
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  const context = openGuestContext(layout, interrupted.signal);
+  await using context = openGuestContext(layout, interrupted.signal);
   try {
     const command = program(context);
     await command.parseAsync(asLongOptions(args, command), { from: 'user' });
@@ -99,8 +98,6 @@ export async function runGuestProgram(
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_FAILED;
     complain(`${messageOf(error)}\n`);
     return error instanceof NoSuchGuest ? EXIT_NO_GUEST : EXIT_FAILED;
-  } finally {
-    await context.close();
   }
 }
 

@@ -17,11 +17,7 @@ export async function run([id, ...rest]: string[], layout: NodeLayout): Promise<
   }
   const storage = readStorages(await text(process.stdin)).find((one) => one.id === id);
   if (storage === undefined) throw new Error(`internal error: the input does not define the storage ${id}`);
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    await prepareStorage(context.node, storage, () => undefined);
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await using context = openContext(layout, new AbortController().signal);
+  await prepareStorage(context.node, storage, () => undefined);
+  return 0;
 }

@@ -17,21 +17,17 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stderr.write('receive-guest: takes no arguments; it is called by other cluster nodes\n');
     return 2;
   }
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    await context.clusterStatus();
-    await new Promise<void>((resolve) => {
-      for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
-      const channel = jsonLines(process.stdin, process.stdout, () => resolve());
-      const calls = receiver(openGuests(layout, context.node), {
-        install: (guest) => installGuestPrograms(context.node, guest, () => undefined, null),
-        firewalls: openFirewalls(layout, context.node),
-        startService: () => ensureGuestService(context.node),
-      });
-      createBirpc(calls, { ...channel, timeout: -1 });
+  await using context = openContext(layout, new AbortController().signal);
+  await context.clusterStatus();
+  await new Promise<void>((resolve) => {
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
+    const channel = jsonLines(process.stdin, process.stdout, () => resolve());
+    const calls = receiver(openGuests(layout, context.node), {
+      install: (guest) => installGuestPrograms(context.node, guest, () => undefined, null),
+      firewalls: openFirewalls(layout, context.node),
+      startService: () => ensureGuestService(context.node),
     });
-    return 0;
-  } finally {
-    await context.close();
-  }
+    createBirpc(calls, { ...channel, timeout: -1 });
+  });
+  return 0;
 }

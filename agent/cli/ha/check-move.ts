@@ -10,12 +10,8 @@ export async function run([name = '', target, ...more]: string[], layout: NodeLa
     process.stderr.write('usage: ringmaster-agent check-move vm:NUMBER|ct:NUMBER NODE\n');
     return 2;
   }
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    await context.clusterStatus();
-    process.stdout.write(`${JSON.stringify(await checkHaMove(openGuests(layout, context.node), named, target))}\n`);
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await using context = openContext(layout, new AbortController().signal);
+  await context.clusterStatus();
+  process.stdout.write(`${JSON.stringify(await checkHaMove(openGuests(layout, context.node), named, target))}\n`);
+  return 0;
 }

@@ -15,17 +15,13 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stderr.write('ha-part: takes no arguments; it is used internally by other cluster nodes\n');
     return 2;
   }
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    await new Promise<void>((resolve) => {
-      for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
-      const channel = jsonLines(process.stdin, process.stdout, () => resolve());
-      const say = (line: string): void => void leader.say(line).catch(() => undefined);
-      const part = { ...nodePart(context.node, say), ...followingCalls(context.node, say) };
-      const leader = createBirpc<HaLeader, typeof part>(part, { ...channel, timeout: -1, eventNames: ['say'] });
-    });
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await using context = openContext(layout, new AbortController().signal);
+  await new Promise<void>((resolve) => {
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
+    const channel = jsonLines(process.stdin, process.stdout, () => resolve());
+    const say = (line: string): void => void leader.say(line).catch(() => undefined);
+    const part = { ...nodePart(context.node, say), ...followingCalls(context.node, say) };
+    const leader = createBirpc<HaLeader, typeof part>(part, { ...channel, timeout: -1, eventNames: ['say'] });
+  });
+  return 0;
 }

@@ -5,11 +5,7 @@ import { openContext } from '../pvecm-context.ts';
 import { print } from '../terminal.ts';
 
 export async function run(_: string[], layout: NodeLayout): Promise<number> {
-  const context = openContext(layout, new AbortController().signal);
-  try {
-    print(`${JSON.stringify(ownReport(context.node, await context.look()))}\n`);
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await using context = openContext(layout, new AbortController().signal);
+  print(`${JSON.stringify(ownReport(context.node, await context.look()))}\n`);
+  return 0;
 }

@@ -54,12 +54,8 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
 /** Null when no supervisor answers. */
 export async function greet(layout: NodeLayout): Promise<{ version: string; pid: number } | null> {
   try {
-    const client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, 5_000);
-    try {
-      return await client.remote.hello();
-    } finally {
-      client.close();
-    }
+    using client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, 5_000);
+    return await client.remote.hello();
   } catch {
     return null;
   }

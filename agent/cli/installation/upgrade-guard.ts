@@ -108,14 +108,10 @@ function runningGuard(layout: NodeLayout): Guard | null {
 /** Is this node in a ring with quorum, and does its tree take writes? */
 async function isInService({ fileSystemSocket }: NodeLayout): Promise<boolean> {
   try {
-    const client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, ANSWER_MS);
-    try {
-      const { accepting, mode, synced, writability } = await client.remote.status();
-      // The agent that is replaced may be of a release that does not report `accepting`.
-      return mode === 'cluster' && synced && writability.kind === 'writable' && accepting !== false;
-    } finally {
-      client.close();
-    }
+    using client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, ANSWER_MS);
+    const { accepting, mode, synced, writability } = await client.remote.status();
+    // The agent that is replaced may be of a release that does not report `accepting`.
+    return mode === 'cluster' && synced && writability.kind === 'writable' && accepting !== false;
   } catch {
     return false;
   }

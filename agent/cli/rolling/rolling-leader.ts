@@ -20,7 +20,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   }
   // It has inherited the priority of pmxcfs, which the ring needs for itself.
   trySetPriority(0);
-  const context = openContext(layout, new AbortController().signal);
+  await using context = openContext(layout, new AbortController().signal);
   const ports = new ClusterPorts(context.node, { heedsLock: true });
   try {
     await context.clusterStatus();
@@ -31,7 +31,6 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 0;
   } finally {
     ports.close();
-    await context.close();
   }
 }
 

@@ -19,7 +19,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stderr.write('rolling-part: takes no arguments; it is used internally by other cluster nodes\n');
     return 2;
   }
-  const context = openContext(layout, new AbortController().signal);
+  await using context = openContext(layout, new AbortController().signal);
   const { node } = context;
   const part = rollingPart(node, layout, {
     report: async () => {
@@ -39,16 +39,12 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return action.finally(() => actions.delete(action));
   };
   ignoreWriteErrors(process.stdout);
-  try {
-    await context.clusterStatus();
-    await new Promise<void>((resolve) => {
-      process.on('SIGHUP', resolve);
-      createBirpc({ ...part, act }, { ...jsonLines(process.stdin, process.stdout, () => resolve()), timeout: -1 });
-    });
-    // The death of the leader must not break a migration off.
-    await Promise.allSettled(actions);
-    return 0;
-  } finally {
-    await context.close();
-  }
+  await context.clusterStatus();
+  await new Promise<void>((resolve) => {
+    process.on('SIGHUP', resolve);
+    createBirpc({ ...part, act }, { ...jsonLines(process.stdin, process.stdout, () => resolve()), timeout: -1 });
+  });
+  // The death of the leader must not break a migration off.
+  await Promise.allSettled(actions);
+  return 0;
 }

@@ -35,15 +35,12 @@ export const isIntact = (file: string): boolean =>
   readBackup(file, (database) => database.prepare('PRAGMA quick_check(1)').get()?.['quick_check']) === 'ok';
 
 function readBackup<T>(file: string, read: (database: DatabaseSync) => T): T | null {
-  let database: DatabaseSync | null = null;
   try {
     // Otherwise SQLite would create a log and an index beside the file.
-    database = new DatabaseSync(`${pathToFileURL(file).href}?immutable=1`, { readOnly: true });
+    using database = new DatabaseSync(`${pathToFileURL(file).href}?immutable=1`, { readOnly: true });
     return read(database);
   } catch {
     return null;
-  } finally {
-    database?.close();
   }
 }
 

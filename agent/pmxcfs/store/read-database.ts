@@ -12,32 +12,28 @@ const ROW_BYTES = 1024;
 
 /** Rejects when the file is missing or damaged, or has another format. */
 export async function readDatabase(file: string): Promise<StoredTree> {
-  const database = new DatabaseSync(file, { readOnly: true });
-  try {
-    const state = database.prepare('SELECT * FROM state').get() as StateRow | undefined;
-    if (state?.format !== DATABASE_FORMAT) throw new Error(`${file} is empty, or its format is not supported`);
-    const nodes: TreeNode[] = [];
-    const statement = database.prepare('SELECT * FROM entry WHERE inode > ? ORDER BY inode');
-    for (let isDone = false; !isDone; await new Promise((resolve) => setImmediate(resolve))) {
-      let bytes = 0;
-      isDone = true;
-      for (const row of statement.iterate(nodes.at(-1)?.inode ?? 0)) {
-        const node = nodeOf(row as EntryRow);
-        nodes.push(node);
-        bytes += Math.max(ROW_BYTES, node.data.length);
-        isDone = bytes < STEP_BYTES;
-        if (!isDone) break;
-      }
+  using database = new DatabaseSync(file, { readOnly: true });
+  const state = database.prepare('SELECT * FROM state').get() as StateRow | undefined;
+  if (state?.format !== DATABASE_FORMAT) throw new Error(`${file} is empty, or its format is not supported`);
+  const nodes: TreeNode[] = [];
+  const statement = database.prepare('SELECT * FROM entry WHERE inode > ? ORDER BY inode');
+  for (let isDone = false; !isDone; await new Promise((resolve) => setImmediate(resolve))) {
+    let bytes = 0;
+    isDone = true;
+    for (const row of statement.iterate(nodes.at(-1)?.inode ?? 0)) {
+      const node = nodeOf(row as EntryRow);
+      nodes.push(node);
+      bytes += Math.max(ROW_BYTES, node.data.length);
+      isDone = bytes < STEP_BYTES;
+      if (!isDone) break;
     }
-    return {
-      nodes,
-      nextInode: state.next_inode,
-      version: { epoch: state.epoch, index: state.position },
-      branch: state.branch,
-      lineage: JSON.parse(state.lineage) as ClosedEpoch[],
-      localFrom: state.local_from,
-    };
-  } finally {
-    database.close();
   }
+  return {
+    nodes,
+    nextInode: state.next_inode,
+    version: { epoch: state.epoch, index: state.position },
+    branch: state.branch,
+    lineage: JSON.parse(state.lineage) as ClosedEpoch[],
+    localFrom: state.local_from,
+  };
 }

@@ -65,15 +65,12 @@ function check(folder: string, copy: string): CheckReport {
 
 /** SQLite's own check of each page and row. */
 function pageProblems(file: string): string[] {
-  let database: DatabaseSync | null = null;
   try {
-    database = new DatabaseSync(file);
+    using database = new DatabaseSync(file);
     const rows = database.prepare(`PRAGMA integrity_check(${MAX_PROBLEMS})`).all() as { integrity_check?: string }[];
     return rows.map((row) => row.integrity_check ?? 'no response').filter((reason) => reason !== 'ok');
   } catch (error) {
     return [messageOf(error)];
-  } finally {
-    database?.close();
   }
 }
 

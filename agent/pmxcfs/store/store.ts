@@ -434,15 +434,11 @@ function mark(database: DatabaseSync): void {
  * Marks a database that is not open: writes that its node acknowledged may be missing. Creates an empty one if needed.
  */
 export function markLostWrites(file: string): void {
-  const database = new DatabaseSync(file);
-  try {
-    mark(database);
-    database.exec(`PRAGMA synchronous = FULL; ${FORGETFUL} INSERT OR IGNORE INTO forgetful VALUES (1);`);
-    // Writes to the file itself, not to a log: the file is about to be renamed without one.
-    database.exec('PRAGMA journal_mode = DELETE');
-  } finally {
-    database.close();
-  }
+  using database = new DatabaseSync(file);
+  mark(database);
+  database.exec(`PRAGMA synchronous = FULL; ${FORGETFUL} INSERT OR IGNORE INTO forgetful VALUES (1);`);
+  // Writes to the file itself, not to a log: the file is about to be renamed without one.
+  database.exec('PRAGMA journal_mode = DELETE');
 }
 
 /** Before anything is written to it: a newer agent must find its database as it left it. */

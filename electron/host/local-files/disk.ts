@@ -140,10 +140,6 @@ async function writeRange(file: FileHandle, data: Uint8Array, from: number, to: 
 }
 
 async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
-  const file = await open(path, flags);
-  try {
-    return await work(file);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, flags);
+  return await work(file);
 }
