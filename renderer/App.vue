@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
-import { computed, defineAsyncComponent, provide, ref, type Component } from 'vue';
+import { useTimeout } from '@vueuse/core';
+import { computed, defineAsyncComponent, provide, type Component } from 'vue';
 import StoppedTrialBar from './features/apply/StoppedTrialBar.vue';
 import TrialBar from './features/apply/TrialBar.vue';
 import CaptureBar from './shell/CaptureBar.vue';
@@ -51,8 +52,7 @@ const HelpPanel = defineAsyncComponent(() => import('./features/help/HelpPanel.v
 const AppDialogs = defineAsyncComponent(() => import('./shell/AppDialogs.vue'));
 const DIALOGS_LOAD_AFTER_MS = 3000;
 const dialogs = useDialogs();
-const hasStarted = ref(false);
-setTimeout(() => (hasStarted.value = true), DIALOGS_LOAD_AFTER_MS);
+const hasStarted = useTimeout(DIALOGS_LOAD_AFTER_MS);
 useTheme();
 provide(LIVE_MENUS, { clusterEntries, linkEntries, nodeEntries });
 

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { RefreshCw, Unplug } from '@lucide/vue';
-import { computed, ref } from 'vue';
+import { useTimeout } from '@vueuse/core';
+import { computed } from 'vue';
 import { connectionState, retryNow } from '../shared/connection/backend.ts';
 import Button from '../shared/ui/Button.vue';
 import EmptyState from '../shared/ui/EmptyState.vue';
@@ -8,8 +9,7 @@ import Loading from '../shared/ui/Loading.vue';
 
 /** The back end usually answers sooner. Without a graphics card, drawing the spinner would delay that answer. */
 const SPINS_AFTER_MS = 1000;
-const isSlow = ref(false);
-setTimeout(() => (isSlow.value = true), SPINS_AFTER_MS);
+const isSlow = useTimeout(SPINS_AFTER_MS);
 
 const lost = computed(() => connectionState.value.kind === 'lost' && connectionState.value.failures > 1);
 </script>

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { SquareTerminal } from '@lucide/vue';
-import { computed, onScopeDispose, ref, shallowRef, watch } from 'vue';
+import { useIntervalFn } from '@vueuse/core';
+import { computed, ref, shallowRef, watch } from 'vue';
 import type { CommandQuery, LoggedCommand } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
@@ -25,8 +26,7 @@ const { busy, error, runLatest } = useCall();
 
 const load = (): void => void runLatest(async () => void (found.value = await backend.commandLog(query, limit.value)));
 watch([() => query.text, () => query.clusterId, () => query.changesOnly, limit], load, { immediate: true });
-const timer = setInterval(() => document.hidden || busy.value || load(), REFRESH_MS);
-onScopeDispose(() => clearInterval(timer));
+useIntervalFn(() => document.hidden || busy.value || load(), REFRESH_MS);
 </script>
 
 <template>

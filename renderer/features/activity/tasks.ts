@@ -1,5 +1,6 @@
 /** The tasks of the log as the screen shows them: the newest page is read again and again, older ones on demand. */
-import { onScopeDispose, shallowRef, watch, type Ref, type ShallowRef } from 'vue';
+import { useIntervalFn, useTimeoutFn } from '@vueuse/core';
+import { shallowRef, watch, type Ref, type ShallowRef } from 'vue';
 import type { Task } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
@@ -43,23 +44,14 @@ export function useTasks(text: () => string, clusterId: () => string | null): Sh
       missing.value = found.missing;
     });
 
-  let typing: ReturnType<typeof setTimeout> | undefined;
-  watch(text, () => {
-    clearTimeout(typing);
-    typing = setTimeout(() => {
-      tasks.value = null;
-      void read();
-    }, TYPING_MS);
-  });
-  watch(clusterId, () => {
+  const readAgain = (): void => {
     tasks.value = null;
     void read();
-  });
-  const looking = setInterval(() => void (busy.value || document.hidden || read()), POLL_MS);
-  onScopeDispose(() => {
-    clearTimeout(typing);
-    clearInterval(looking);
-  });
+  };
+  const typing = useTimeoutFn(readAgain, TYPING_MS, { immediate: false });
+  watch(text, () => typing.start());
+  watch(clusterId, readAgain);
+  useIntervalFn(() => void (busy.value || document.hidden || read()), POLL_MS);
   void read();
   return { tasks, missing, error, hasOlder, busy, showOlder: () => void read(tasks.value?.at(-1)?.startedMs) };
 }

@@ -3,6 +3,7 @@ import { FitAddon } from '@xterm/addon-fit';
 import { Terminal, type ITheme } from '@xterm/xterm';
 import '@xterm/xterm/css/xterm.css';
 import { RotateCw } from '@lucide/vue';
+import { useResizeObserver } from '@vueuse/core';
 import { nextTick, onBeforeUnmount, onMounted, ref, useTemplateRef, watch, watchEffect } from 'vue';
 import pLimit from 'p-limit';
 import { capitalize } from '../../../agent/core/typography.ts';
@@ -146,7 +147,7 @@ async function again(): Promise<void> {
   await open();
 }
 
-const sizes = new ResizeObserver(() => {
+useResizeObserver(place, () => {
   if (place.value !== null && place.value.clientHeight > 0) fit.fit();
 });
 
@@ -155,7 +156,6 @@ onMounted(async () => {
   terminal.options.theme = terminalTheme();
   terminal.open(place.value);
   watchEffect(() => terminal.textarea?.setAttribute('aria-label', `Console of ${hostNameOf(tab)}`));
-  sizes.observe(place.value);
   if (active) {
     fit.fit();
     terminal.focus();
@@ -166,7 +166,6 @@ onMounted(async () => {
 });
 onBeforeUnmount(() => {
   isGone = true;
-  sizes.disconnect();
   terminal.dispose();
   if (tab.consoleId !== null) backend.closeConsole(tab.consoleId).catch(() => undefined);
 });

@@ -1,5 +1,6 @@
 /** The room for which the diagram is laid out. A banner above or below the stage does not change it, so the cards stay where they are. */
-import { onBeforeUnmount, onMounted, shallowRef, type Ref } from 'vue';
+import { useResizeObserver } from '@vueuse/core';
+import { shallowRef, type Ref } from 'vue';
 import type { Size } from '../../../agent/core/conf/diagram/network-layout.ts';
 
 /** With more height than this gained, the cards may show more. */
@@ -12,7 +13,7 @@ export function useStageRoom(stage: Readonly<Ref<HTMLElement | null>>, headroom:
   const view = shallowRef({ height: 0, top: 0 });
   /** The rooms so far, by the width of the stage and the height of the window. `top` is measured in the window. */
   const rooms = new Map<string, { readonly top: number; readonly size: Size }>();
-  const observer = new ResizeObserver(([entry]) => {
+  useResizeObserver(stage, ([entry]) => {
     // A hidden pane has no size, and keeps its layout.
     if (entry === undefined || entry.contentRect.width === 0) return;
     const { height, width } = entry.contentRect;
@@ -28,7 +29,5 @@ export function useStageRoom(stage: Readonly<Ref<HTMLElement | null>>, headroom:
     size.value = room.size;
     view.value = { height, top: room.top - top };
   });
-  onMounted(() => stage.value !== null && observer.observe(stage.value));
-  onBeforeUnmount(() => observer.disconnect());
   return { size, view };
 }

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { ChevronRight, CornerDownRight, File, Folder, FolderOpen } from '@lucide/vue';
-import { computed, nextTick, onBeforeUnmount, onMounted, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import { useResizeObserver } from '@vueuse/core';
+import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import Menu from '../../shared/ui/Menu.vue';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import type { FileNode } from './listings.ts';
@@ -33,9 +34,7 @@ const measure = (): void => {
   top.value = scroller.value?.scrollTop ?? 0;
   height.value = scroller.value?.clientHeight ?? 0;
 };
-const resized = new ResizeObserver(measure);
-onMounted(() => scroller.value !== null && resized.observe(scroller.value));
-onBeforeUnmount(() => resized.disconnect());
+useResizeObserver(scroller, measure);
 
 /** The row that the keyboard acts on. It has a path once it was read. */
 const active = shallowRef<{ readonly line: number; readonly path: string | null }>({ line: 0, path: null });

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Ban, CircleCheck, CircleQuestionMark } from '@lucide/vue';
-import { computed, onBeforeUnmount, reactive, shallowRef, watch } from 'vue';
+import { useTimeoutFn } from '@vueuse/core';
+import { computed, reactive, shallowRef, watch } from 'vue';
 import type { FirewallText, ReachAnswer } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
@@ -42,17 +43,16 @@ const asking = useCall();
 
 /** People type on within this time. */
 const PAUSE_MS = 200;
-let timer: ReturnType<typeof setTimeout> | undefined;
+const pause = useTimeoutFn(() => void asking.runLatest(ask), PAUSE_MS, { immediate: false });
 watch(
   [question, () => files, () => clusterId],
   () => {
-    clearTimeout(timer);
+    pause.stop();
     if (!isComplete.value) answer.value = null;
-    else timer = setTimeout(() => void asking.runLatest(ask), PAUSE_MS);
+    else pause.start();
   },
   { immediate: true },
 );
-onBeforeUnmount(() => clearTimeout(timer));
 
 async function ask(): Promise<void> {
   const { node, port, source } = question;

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { FileUp } from '@lucide/vue';
-import { onScopeDispose, ref } from 'vue';
+import { useEventListener } from '@vueuse/core';
+import { ref } from 'vue';
 import { MAX_CONF_BYTES } from '../../../agent/core/conf/index.ts';
 import { recognizeText } from '../../../agent/core/intake/recognize.ts';
 import { claimDropped } from '../configuration/document/file-access.ts';
@@ -75,14 +76,11 @@ function paste({ clipboardData, target }: ClipboardEvent): void {
   else if (isAwaited || (kind === 'conf' ? isForFile : kind !== null)) void handIn({ kind: 'text', text }, purpose);
 }
 
-const listening = new AbortController();
-const options = { signal: listening.signal, capture: true };
-window.addEventListener('dragenter', drag, options);
-window.addEventListener('dragover', drag, options);
-window.addEventListener('dragleave', ({ relatedTarget }) => (over.value &&= relatedTarget !== null), options);
-window.addEventListener('drop', drop, options);
-window.addEventListener('paste', paste, { signal: listening.signal });
-onScopeDispose(() => listening.abort());
+const options = { capture: true };
+useEventListener(['dragenter', 'dragover'], drag, options);
+useEventListener('dragleave', ({ relatedTarget }) => (over.value &&= relatedTarget !== null), options);
+useEventListener('drop', drop, options);
+useEventListener('paste', paste);
 </script>
 
 <template>

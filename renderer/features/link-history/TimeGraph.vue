@@ -1,5 +1,6 @@
 <script setup lang="ts">
-import { computed, onScopeDispose, ref, shallowRef, useTemplateRef, watch, watchEffect } from 'vue';
+import { useResizeObserver } from '@vueuse/core';
+import { computed, ref, shallowRef, useTemplateRef, watchEffect } from 'vue';
 import { useTheme } from '../../shared/stores/theme.ts';
 import { minuteTime } from '../../shared/words/time.ts';
 import type { Graph, Mark } from './graphs.ts';
@@ -19,9 +20,7 @@ const point = defineModel<number | null>('point', { required: true });
 const theme = useTheme();
 const element = useTemplateRef<HTMLElement>('element');
 const width = ref(0);
-const observer = new ResizeObserver(([entry]) => (width.value = Math.floor(entry?.contentRect.width ?? 0)));
-watch(element, (present) => (present === null ? observer.disconnect() : observer.observe(present)));
-onScopeDispose(() => observer.disconnect());
+useResizeObserver(element, ([entry]) => (width.value = Math.floor(entry?.contentRect.width ?? 0)));
 
 const draw = shallowRef<typeof drawPlot | null>(null);
 void import('./plot.ts').then((loaded) => (draw.value = loaded.drawPlot));

@@ -1,5 +1,6 @@
 <script setup lang="ts">
-import { computed, onScopeDispose, shallowRef, watch } from 'vue';
+import { useTimeoutFn } from '@vueuse/core';
+import { computed, shallowRef, watch } from 'vue';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { formatSpan } from '../../../agent/core/conf/watchdogs/failure-timeline.ts';
 import { formatTargets, type Effect, type FailureForecast } from '../../../agent/core/health/forecast/effects.ts';
@@ -36,7 +37,7 @@ const question = steady(() => ({ lost: [...failed, ...cutOff], isQuorate, cutOff
 const placement = steady(() => [cluster.ringId, cluster.workloads, cluster.topology.pause]);
 const forecast = shallowRef<FailureForecast | null>(null);
 const { error, runLatest } = useCall();
-let timer: ReturnType<typeof setTimeout> | undefined;
+const pause = useTimeoutFn((ask: () => Promise<void>) => void runLatest(ask), PAUSE_MS, { immediate: false });
 let round = 0;
 watch(
   [question, placement],
@@ -44,16 +45,14 @@ watch(
     const own = (round += 1);
     forecast.value = null;
     error.value = null;
-    clearTimeout(timer);
     const ask = async (): Promise<void> => {
       const answer = await backend.forecastFailure(cluster.id, asked.lost, asked.isQuorate, asked.cutOff);
       if (own === round) forecast.value = answer;
     };
-    timer = setTimeout(() => void runLatest(ask), PAUSE_MS);
+    pause.start(ask);
   },
   { immediate: true },
 );
-onScopeDispose(() => clearTimeout(timer));
 
 const order = Object.keys(FATES);
 const effects = computed(() =>

@@ -1,5 +1,6 @@
 /** The storages of a cluster while their page is open, and the proofs that they are shared. */
-import { computed, onScopeDispose, shallowReactive, shallowRef, watch } from 'vue';
+import { useIntervalFn } from '@vueuse/core';
+import { computed, shallowReactive, shallowRef, watch } from 'vue';
 import type { ClusterStorages, SharedProof, StorageRequest } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { asError, useCall } from '../../shared/connection/call.ts';
@@ -60,8 +61,7 @@ export function useStorages(clusterId: string, mayProve: () => boolean) {
       .join();
   watch(ended, refresh);
   watch(isHidden, (hidden) => hidden || read());
-  const timer = setInterval(() => isHidden.value || read(), EVERY_MS);
-  onScopeDispose(() => clearInterval(timer));
+  useIntervalFn(() => isHidden.value || read(), EVERY_MS);
   void read();
 
   return { known, error, storages, proofs, version, prove, refresh };

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { EthernetPort } from '@lucide/vue';
-import { computed, onBeforeUnmount, onMounted, ref, useTemplateRef } from 'vue';
+import { useResizeObserver } from '@vueuse/core';
+import { computed, ref, useTemplateRef } from 'vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { linkColor } from '../diagram/link-color.ts';
 import Name from '../../shared/ui/Name.vue';
@@ -17,9 +18,7 @@ const MIN_ZOOM = 0.84;
 const room = ref(Infinity);
 const zoom = computed(() => Math.min(1, Math.max(MIN_ZOOM, room.value / layout.value.width)));
 const scroller = useTemplateRef('scroller');
-const observer = new ResizeObserver(([entry]) => (room.value = entry?.contentRect.width ?? Infinity));
-onMounted(() => scroller.value !== null && observer.observe(scroller.value));
-onBeforeUnmount(() => observer.disconnect());
+useResizeObserver(scroller, ([entry]) => (room.value = entry?.contentRect.width ?? Infinity));
 
 const isFailed = (...keys: readonly string[]): boolean => keys.some((key) => whatIf.value?.parts.includes(key));
 const isDim = (links: readonly number[]): boolean => selectedLink !== null && !links.includes(selectedLink);

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { Cable, EllipsisVertical, X } from '@lucide/vue';
-import { computed, onScopeDispose, shallowRef, watch } from 'vue';
+import { useIntervalFn } from '@vueuse/core';
+import { computed, shallowRef, watch } from 'vue';
 import type { LinkPair } from '../../../agent/core/health/topology/link-pairs.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
@@ -29,8 +30,7 @@ async function read(): Promise<void> {
   await runLatest(async () => void (pairs.value = await backend.linkPairs(cluster.id, link.link)));
 }
 watch(() => link.fault, read, { immediate: true });
-const timer = setInterval(() => void (document.hidden || read()), EVERY_MS);
-onScopeDispose(() => clearInterval(timer));
+useIntervalFn(() => void (document.hidden || read()), EVERY_MS);
 
 function describe(pair: LinkPair | undefined): { state: string; lines: string[] } {
   if (pair === undefined || pair.state === 'untested') return { state: 'unknown', lines: ['unknown'] };

@@ -1,17 +1,11 @@
 /** Follows the browser: its clock, the media settings of the user, what is in sight, and the colours of the theme. */
+import { useIntersectionObserver, useMediaQuery } from '@vueuse/core';
 import { computed, onScopeDispose, ref, watch, type ComputedRef, type Ref } from 'vue';
 
-function follow(query: string): Ref<boolean> {
-  const list = window.matchMedia(query);
-  const matches = ref(list.matches);
-  list.addEventListener('change', (event) => (matches.value = event.matches));
-  return matches;
-}
-
 /** The side bar shows icons without labels. The same width as in Sidebar.vue. */
-export const narrow = follow('(max-width: 1150px)');
+export const narrow = useMediaQuery('(max-width: 1150px)');
 /** A graph of its full height would leave too little of the window for the rest of its page. */
-export const low = follow('(max-height: 760px)');
+export const low = useMediaQuery('(max-height: 760px)');
 
 /** Nobody can see the page: its window is minimised or covered, or another tab is in front. */
 export const isHidden = ref(document.hidden);
@@ -53,19 +47,8 @@ export function tokenColour(token: string): string {
 /** Tells whether an element can be seen: it is in the visible part of a window that is not hidden. */
 export function useInSight(element: Readonly<Ref<HTMLElement | null>>): ComputedRef<boolean> {
   const isInView = ref(false);
-  const isShown = ref(!document.hidden);
-  const observer = new IntersectionObserver((entries) => (isInView.value = entries.at(-1)?.isIntersecting === true));
-  const look = (): void => void (isShown.value = !document.hidden);
-  document.addEventListener('visibilitychange', look);
-  watch(element, (present) => {
-    observer.disconnect();
-    if (present !== null) observer.observe(present);
-  });
-  onScopeDispose(() => {
-    observer.disconnect();
-    document.removeEventListener('visibilitychange', look);
-  });
-  return computed(() => isInView.value && isShown.value);
+  useIntersectionObserver(element, (entries) => (isInView.value = entries.at(-1)?.isIntersecting === true));
+  return computed(() => isInView.value && !isHidden.value);
 }
 
 const LOOK_EVERY_MS = 4000;

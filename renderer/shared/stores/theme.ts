@@ -1,5 +1,6 @@
 /** The colour scheme: the user's choice, or that of the system. */
 import { defineStore } from 'pinia';
+import { usePreferredDark } from '@vueuse/core';
 import { computed, ref, watchEffect } from 'vue';
 
 export type ThemeChoice = 'system' | 'dark' | 'light';
@@ -8,9 +9,7 @@ const KEY = 'ringmaster.theme';
 
 export const useTheme = defineStore('theme', () => {
   const choice = ref<ThemeChoice>(asChoice(localStorage.getItem(KEY)));
-  const system = window.matchMedia('(prefers-color-scheme: dark)');
-  const systemDark = ref(system.matches);
-  system.addEventListener('change', (event) => (systemDark.value = event.matches));
+  const systemDark = usePreferredDark();
 
   const dark = computed(() => (choice.value === 'system' ? systemDark.value : choice.value === 'dark'));
 

@@ -9,6 +9,7 @@ import {
   DialogRoot,
   DialogTitle,
 } from 'reka-ui';
+import { useEventListener } from '@vueuse/core';
 import { nextTick, onScopeDispose, useTemplateRef, type VNode } from 'vue';
 import Button from './Button.vue';
 import IconButton from './IconButton.vue';
@@ -36,9 +37,7 @@ const {
 const emit = defineEmits<{ close: [] }>();
 
 const { ask, pending } = useUnsavedGuard(() => hasUnsaved);
-const keepPage = (event: Event): void => void (hasUnsaved && event.preventDefault());
-window.addEventListener('beforeunload', keepPage);
-onScopeDispose(() => window.removeEventListener('beforeunload', keepPage));
+useEventListener('beforeunload', (event) => void (hasUnsaved && event.preventDefault()));
 
 /** A second Escape withdraws the question, so that it cannot discard anything. */
 function close(): void {

@@ -46,18 +46,16 @@ export function useHostDrag(
     const key = (pressed: KeyboardEvent): void => {
       if (pressed.key === 'Escape') end();
     };
+    const listening = new AbortController();
+    const options = { signal: listening.signal };
     end = () => {
       drag.value = null;
-      window.removeEventListener('pointermove', move);
-      window.removeEventListener('pointerup', up);
-      window.removeEventListener('pointercancel', cancel);
-      window.removeEventListener('keydown', key);
-      end = () => undefined;
+      listening.abort();
     };
-    window.addEventListener('pointermove', move);
-    window.addEventListener('pointerup', up);
-    window.addEventListener('pointercancel', cancel);
-    window.addEventListener('keydown', key);
+    window.addEventListener('pointermove', move, options);
+    window.addEventListener('pointerup', up, options);
+    window.addEventListener('pointercancel', cancel, options);
+    window.addEventListener('keydown', key, options);
   }
 
   onBeforeUnmount(() => end());
