@@ -96,7 +96,7 @@ test('status --follow ends with an error when the record is cut off', async () =
     look: () => assert.fail('it needs no findings'),
     watcher: () => UNWATCHED,
     exitCode: 0,
-    close: async () => undefined,
+    [Symbol.asyncDispose]: async () => undefined,
   });
   const follow = () => program.parseAsync(['rolling', 'status', '--follow', '--json'], { from: 'user' });
   await assert.rejects(follow(), /rolling\.json is damaged/, 'while it follows');
