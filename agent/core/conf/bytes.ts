@@ -22,7 +22,7 @@ export function confTextOf(bytes: Uint8Array): Result<string, string> {
 }
 
 /** By the byte order mark, or by the zeros beside the first four letters. The name is that of iconv(1). */
-function wideEncodingOf(bytes: Uint8Array): string | null {
+export function wideEncodingOf(bytes: Uint8Array): string | null {
   const start = Array.from(bytes.subarray(0, 8), (byte) =>
     byte === 0 ? '0' : ({ 0xff: 'F', 0xfe: 'E' }[byte] ?? 'x'),
   ).join('');

@@ -1,5 +1,6 @@
 /** Reads the files that the page sends for a capture. They are untrusted, so they are recognized here again. */
 import { gunzipSync } from 'node:zlib';
+import { wideEncodingOf } from '../../../agent/core/conf/bytes.ts';
 import { observeExcerpts } from '../../../agent/core/read-host/partial/observe-excerpts.ts';
 import { CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/core/intake/capture-format.ts';
 import { readExcerpts, type NamedText } from '../../../agent/core/intake/reports.ts';
@@ -39,6 +40,9 @@ export async function readCaptureFiles(
     const bytes = decode(file, Math.max(0, remaining));
     remaining -= bytes.length;
     if (remaining < 0) throw new Error(CAPTURE_TOO_LARGE);
+    const encoding = wideEncodingOf(bytes);
+    if (encoding === 'UTF-16LE' || encoding === 'UTF-16BE')
+      passOver(file.name, 'is UTF-16 without a byte order mark. Save it as UTF-8.');
     await unpacker.read({ name: file.name, writtenMs: 0, read: () => [bytes] }).catch((error: unknown) => {
       throw new Error(`${visibleLine(file.name)} ${damaged(error)}`, { cause: error });
     });

@@ -70,6 +70,14 @@ describe('a capture', () => {
     assert.deepEqual(missing(), [0, 2]);
   });
 
+  test('in UTF-16 without a byte order mark is refused with that cause', async (context) => {
+    const gzip = gzipSync(Buffer.from(readSample('proxmox'), 'utf16le')).toString('base64');
+    await assert.rejects(
+      openApp(context).app.api.openCapture([{ name: 'a', gzip }]),
+      /a is UTF-16 without a byte order/,
+    );
+  });
+
   test('that PowerShell has saved as UTF-16 has the same corosync.conf', async (context) => {
     const { app, open } = openApp(context);
     const [node = ''] = splitNodes(readSample('proxmox'));
