@@ -41,6 +41,7 @@ import { linkEntries } from './features/topology/link-menu.ts';
 import { nodeEntries } from './features/topology/node-menu.ts';
 import TopologyScreen from './features/topology/TopologyScreen.vue';
 import Toasts from './shared/ui/Toasts.vue';
+import ChangeReport from './shell/ChangeReport.vue';
 
 const fleet = useFleet();
 const consoles = useConsoles();
@@ -92,6 +93,11 @@ const needsConnection = computed(() => {
 
 useAlarm();
 
+/** The result of a shutdown is in the bar below the page. */
+const openShutdowns = computed(() =>
+  fleet.snapshot?.shutdowns?.filter(({ phase }) => phase !== 'started' && phase !== 'undone'),
+);
+
 /** Screens that show the cluster's state. */
 const ofCluster: readonly Screen[] = ['topology', 'node', 'guests', 'storage', 'network', 'files'];
 const isOld = computed(
@@ -126,7 +132,7 @@ const isOld = computed(
           <RollingBar :cluster="one" />
           <NewLoginBar v-if="one.firewallChange" :cluster="one" />
         </template>
-        <ShutdownBar v-for="one in fleet.snapshot?.shutdowns" :key="one.id" :shutdown="one" />
+        <ShutdownBar v-for="one in openShutdowns" :key="one.id" :shutdown="one" />
         <UnaskedNodes />
         <MissingCluster />
         <div class="view" :class="{ old: isOld }">
@@ -138,7 +144,9 @@ const isOld = computed(
           </KeepAlive>
         </div>
         <ConsolePanel v-if="consoles.tabs.length > 0" />
-        <OperationsBar />
+        <OperationsBar
+          ><template #result="{ operation }"><ChangeReport :operation="operation" /></template
+        ></OperationsBar>
       </main>
       <HelpPanel v-if="helpOpen" />
       <AppDialogs v-if="hasStarted || dialogs.current !== null" />

@@ -20,6 +20,7 @@ import DissolveDialog from '../features/topology/DissolveDialog.vue';
 import StandbyDialog from '../features/topology/StandbyDialog.vue';
 import MarkOffDialog from '../features/topology/MarkOffDialog.vue';
 import ShutdownDialog from '../features/shutdown/ShutdownDialog.vue';
+import StartDialog from '../features/shutdown/StartDialog.vue';
 import WakeDialog from '../features/topology/WakeDialog.vue';
 import MoveEngineDialog from '../features/topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../features/topology/RemoveNodeDialog.vue';
@@ -136,6 +137,12 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'mark-off'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <StartDialog
+      v-else-if="dialogs.current.kind === 'start-cluster'"
+      :shutdown-id="dialogs.current.shutdownId"
+      :name="dialogs.current.name"
       @close="dialogs.close()"
     />
     <ShutdownDialog

@@ -16,6 +16,7 @@ import { route } from '../shared/routing/route.ts';
 import { labelScreen } from '../shared/routing/screens.ts';
 import { useFleet } from '../shared/stores/fleet.ts';
 import { useToasts } from '../shared/stores/toasts.ts';
+import { useNotices } from '../shared/stores/shown-notices.ts';
 import { notify } from './notifications.ts';
 import { isExplainedBy } from './planned-work.ts';
 import { isOnTrial, trialEndWords } from '../shared/words/trial-words.ts';
@@ -31,6 +32,7 @@ const alarmOf = ({ isSound, label, level }: ClusterHealth): string =>
 export function useAlarm(): void {
   const fleet = useFleet();
   const toasts = useToasts();
+  const notices = useNotices();
   const localConf = useLocalConf();
 
   const worst = computed(() =>
@@ -110,15 +112,17 @@ export function useAlarm(): void {
         if (before === undefined && trial !== undefined) toasts.withdraw(`trial ${id}`);
         const words = before === undefined || trial !== undefined ? null : trialEndWords(cluster, before);
         if (words === null) continue;
-        toasts.show('warn', name, words, `trial ${id}`);
+        // The bar below the page has the result of an apply from this computer.
+        const isOwn = fleet.operations.some(
+          ({ clusterId, isOpen, kind }) => clusterId === id && kind === 'apply-conf' && isOpen,
+        );
+        if (!isOwn && !notices.current.some(({ clusterId, kind }) => clusterId === id && kind === 'apply-conf'))
+          toasts.show('warn', name, words, `trial ${id}`);
         notify(name, words, id);
       }
       for (const { id, name, rolling } of clusters) {
         const wasUnderWay = isUnderWay(former.find((one) => one.id === id)?.rolling?.run ?? null);
         if (rolling === undefined || !wasUnderWay || (rolling.run.pause ?? rolling.run.outcome) === null) continue;
-        // A pause has a bar on every screen.
-        if (rolling.run.outcome !== null)
-          toasts.show(rolling.run.notes.length === 0 ? 'good' : 'warn', name, restWords(rolling.run), id);
         notify(name, restWords(rolling.run), id);
       }
     },

@@ -83,6 +83,4 @@ export interface OperationCalls {
   cancel(operation: string): Promise<void>;
   /** Restarts a failed or canceled operation. This is allowed only if its `canRetry` is true. */
   retry(operation: string): Promise<{ operation: string }>;
-  /** Removes an ended operation from the list. */
-  dismiss(operation: string): Promise<void>;
 }

@@ -64,9 +64,4 @@ export const operationCalls = {
       return { operation: operations.retry(operation) };
     },
   },
-  dismiss: {
-    input: z.tuple([id]),
-    permission: 'always',
-    run: ({ operations }, operation) => operations.dismiss(operation),
-  },
 } satisfies Partial<Calls>;

@@ -54,6 +54,7 @@ export class DemoRuns {
     if (this.#directory === null) throw new Error('The demo is not available while the app is connected to a lab.');
     const demo = kind === 'proxmox' ? new ProxmoxDemo() : new Demo(this.#directory, changed, this.#firstThread);
     if (demo instanceof Demo) this.#firstThread = undefined;
+    else demo.watch((hasChanged) => hasChanged && changed());
     this.end();
     this.present = { name: `demo-${randomBytes(3).toString('hex')}`, demo, tried: new Set(), isStarting: true };
   }

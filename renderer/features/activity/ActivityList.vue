@@ -3,7 +3,6 @@ import { Activity, Download, Pause, Play, SearchX } from '@lucide/vue';
 import { computed, ref, shallowRef } from 'vue';
 import OperationCard from '../operation/OperationCard.vue';
 import { setFilters, useFilter } from '../../shared/routing/timeline-views.ts';
-import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useEventLog } from '../../shared/stores/event-log.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';
@@ -46,7 +45,6 @@ const SEVERITIES = [
 
 const fleet = useFleet();
 const log = useEventLog();
-const drawer = useDrawer();
 const text = useFilter('text');
 const show = useFilter('show');
 const node = useFilter('node');
@@ -79,7 +77,7 @@ const events = computed(() => {
   return log.entries.filter(({ hostId }) => !hidden.has(hostId));
 });
 const running = computed(() =>
-  drawer.current.filter((operation) => operation.state === 'running' && isInScope(operation.clusterId)),
+  fleet.operations.filter((operation) => operation.state === 'running' && isInScope(operation.clusterId)),
 );
 const nodes = computed(() => {
   const names = [...events.value.map(({ hostName }) => hostName), ...(tasks.value ?? []).map((task) => task.node)];

@@ -40,7 +40,7 @@ watch(
           drill.outcome === null ? 'Running' : OUTCOME_WORDS[drill.outcome.kind]
         }}</Badge>
       </summary>
-      <DrillResult class="result" :cluster-id="cluster.id" :drill="drill" />
+      <DrillResult class="result" :cluster="cluster" :drill="drill" />
     </details>
   </div>
 </template>

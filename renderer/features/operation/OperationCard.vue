@@ -15,6 +15,7 @@ import IconButton from '../../shared/ui/IconButton.vue';
 import Loading from '../../shared/ui/Loading.vue';
 import { whyNotNow } from '../../shared/stores/guard.ts';
 import GuardedButton from '../../shared/ui/GuardedButton.vue';
+import { useNotices } from '../../shared/stores/shown-notices.ts';
 import QDeviceOffer from './QDeviceOffer.vue';
 import { clockTime, count, duration } from '../../shared/words/time.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
@@ -30,6 +31,7 @@ const { operation } = defineProps<{ operation: OperationView }>();
 const fleet = useFleet();
 const toasts = useToasts();
 const drawer = useDrawer();
+const notices = useNotices();
 const now = useNow();
 
 /** The user's choice; null while there is none: then only the one that was asked for is open. */
@@ -76,8 +78,18 @@ async function retry(): Promise<void> {
   acting.value = null;
 }
 
-const dismiss = (): void =>
-  void toasts.attempt('Could not remove the operation from the list', () => backend.dismiss(operation.id));
+/** A drill and a rolling run have a report, which the slot shows in place of the result's sentence. */
+const hasReport = computed(
+  () =>
+    operation.kind === 'rolling' ||
+    fleet.clusters.some(({ drill }) => drill?.last.id === operation.id && drill.last.outcome !== null),
+);
+
+function close(): void {
+  notices.close([operation]);
+  if (isShown.value) drawer.shown = null;
+  if (notices.current.length === 0) drawer.fold();
+}
 </script>
 
 <template>
@@ -96,12 +108,13 @@ const dismiss = (): void =>
         </span>
         <ChevronDown class="chevron" :class="{ open }" aria-hidden="true" />
       </button>
-      <IconButton v-if="operation.state !== 'running'" label="Remove from the list" :icon="X" @click="dismiss()" />
+      <IconButton v-if="operation.state !== 'running'" label="Close the result" :icon="X" @click="close()" />
     </header>
 
     <div v-if="open" class="body">
+      <slot v-if="hasReport" />
       <Banner
-        v-if="operation.state === 'done'"
+        v-else-if="operation.state === 'done'"
         :tone="operation.isIncomplete ? 'warn' : 'done'"
         data-testid="operation-done"
         >{{ operation.result }}</Banner
@@ -151,7 +164,7 @@ const dismiss = (): void =>
         </Fold>
       </template>
 
-      <footer class="tools">
+      <footer v-if="operation.kind !== 'rolling'" class="tools">
         <Button
           v-if="operation.state === 'running' && (operation.cancellable || acting === 'cancel')"
           size="s"

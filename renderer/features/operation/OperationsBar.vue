@@ -4,6 +4,8 @@ import { computed } from 'vue';
 import { goTo } from '../../shared/routing/route.ts';
 import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
+import { useNotices } from '../../shared/stores/shown-notices.ts';
+import type { OperationView } from '../../../electron/host/api.ts';
 import QDeviceOffer from './QDeviceOffer.vue';
 import { count } from '../../shared/words/time.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
@@ -14,7 +16,9 @@ import { shownState, stepLine } from './steps.ts';
 
 /** The bar shows the latest operation on every page. It is always there and never grows, so that no operation moves or covers the page. */
 const drawer = useDrawer();
-const first = computed(() => (drawer.isOpen ? null : (drawer.current[0] ?? null)));
+const notices = useNotices();
+defineSlots<{ result(props: { operation: OperationView }): unknown }>();
+const first = computed(() => (drawer.isOpen ? null : (notices.current[0] ?? null)));
 const isRunning = computed(() => first.value?.state === 'running');
 const words = computed(() => {
   if (first.value === null) return '';
@@ -36,7 +40,9 @@ const progress = computed(() => {
     <Button v-if="drawer.isOpen" size="s" :icon="ChevronDown" data-testid="operations-fold" @click="drawer.fold()">
       Hide details
     </Button>
-    <OperationsDrawer v-if="drawer.isOpen" class="drawer" />
+    <OperationsDrawer v-if="drawer.isOpen" v-slot="{ operation }" class="drawer"
+      ><slot name="result" :operation="operation"
+    /></OperationsDrawer>
     <div class="fills" role="status">
       <div v-if="first !== null" class="row-2" :data-testid="isRunning ? 'running-line' : 'ended-line'">
         <OperationIcon :state="shownState(first)" />
@@ -56,10 +62,10 @@ const progress = computed(() => {
         <PlanRepairAgain :operation="first" class="fixed" />
         <Button size="s" class="fixed" data-testid="operations-open" @click="drawer.show(first.id)">Details</Button>
         <span class="fills"></span>
-        <span v-if="drawer.current.length > 1" class="muted fixed"
-          >and {{ count(drawer.current.length - 1, 'other operation') }}</span
+        <span v-if="notices.current.length > 1" class="muted fixed"
+          >and {{ count(notices.current.length - 1, 'other operation') }}</span
         >
-        <IconButton v-if="!isRunning" label="Close" :icon="X" data-testid="operations-fold" @click="drawer.clear()" />
+        <IconButton v-if="!isRunning" label="Close" :icon="X" data-testid="operations-fold" @click="notices.close()" />
       </div>
     </div>
     <i v-if="isRunning" class="progress" :style="{ transform: `scaleX(${progress})` }"></i>

@@ -6,6 +6,7 @@ import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import { whyQDevice } from '../../shared/words/qdevice-words.ts';
 import { whyNotNow } from '../../shared/stores/guard.ts';
+import { useNotices } from '../../shared/stores/shown-notices.ts';
 
 /** Offered when a join has made the number of nodes even. */
 const { clusterId, operationId } = defineProps<{
@@ -15,11 +16,13 @@ const { clusterId, operationId } = defineProps<{
   brief?: boolean;
 }>();
 const fleet = useFleet();
+const notices = useNotices();
 const dialogs = useDialogs();
 const why = computed(() => {
   const cluster = fleet.clusters.find(({ id }) => id === clusterId);
   if (
     cluster === undefined ||
+    !notices.isCurrent(operationId) ||
     whyNotNow('add-qdevice', clusterId) !== null ||
     fleet.operation(operationId)?.state !== 'done'
   )

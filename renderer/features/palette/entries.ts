@@ -4,6 +4,8 @@ import type { Component } from 'vue';
 import { NODE_STATES } from '../../../agent/core/health/cluster/node-state.ts';
 import type { ClusterMember, ClusterView, HostView, OperationView } from '../../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
+import { useNotices } from '../../shared/stores/shown-notices.ts';
+import { startEntries } from '../shutdown/start-menu.ts';
 import { appEntries } from './app-menu.ts';
 import type { Findable } from './match.ts';
 import type { Group } from './order.ts';
@@ -110,8 +112,10 @@ export function presentEntries(): Entry[] {
         host.host.address,
       ),
     ]),
-    ...fleet.operations.map(operationEntry),
-    ...actions(appEntries(), 'app'),
+    ...useNotices()
+      .changes.filter(({ isOpen, state }) => state !== 'done' || !isOpen)
+      .map(operationEntry),
+    ...actions([...startEntries(null), ...appEntries()], 'app'),
   ];
 }
 

@@ -1,12 +1,11 @@
 <script setup lang="ts">
-import { Check, Circle, CirclePause, LoaderCircle, Minus, TriangleAlert, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { guestName } from '../../../agent/core/rolling/facts.ts';
 import { lostIn } from '../../../agent/core/rolling/ledger.ts';
 import { updateId } from '../../../agent/core/rolling/next-step.ts';
 import { ALL } from '../../../agent/core/rolling/placement.ts';
 import { choicesOf, type Choice } from '../../../agent/core/rolling/run.ts';
-import { chooseMark, nodeWords, stateWords } from '../../../agent/core/rolling/words.ts';
+import { stateWords } from '../../../agent/core/rolling/words.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import type { ClusterView, RollingView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
@@ -14,40 +13,22 @@ import { useCall } from '../../shared/connection/call.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import Banner from '../../shared/ui/Banner.vue';
-import IconButton from '../../shared/ui/IconButton.vue';
 import { momentWords } from '../../shared/words/time.ts';
 import { standbyWords } from '../../shared/words/standby-words.ts';
 import { whyNotNow } from '../../shared/stores/guard.ts';
 import GuardedButton from '../../shared/ui/GuardedButton.vue';
-import { closeRun, listOffline } from './run-state.ts';
 import MendGuest from './MendGuest.vue';
 import MendLost from './MendLost.vue';
-import RunResult from './RunResult.vue';
 import UpdateOutput from './UpdateOutput.vue';
+import RunNodes from './RunNodes.vue';
 
-/** Shows a rolling update or reboot while it runs, offers the choices of a pause, and tells its end. */
+/** Shows a rolling update or reboot while it runs, and offers the choices of a pause. Its result is in the bar below the page. */
 const { cluster, view } = defineProps<{ cluster: ClusterView; view: RollingView }>();
 
 const store = useGuests();
 store.follow();
 
 const run = computed(() => view.run);
-const ICONS = {
-  waiting: Circle,
-  now: LoaderCircle,
-  paused: CirclePause,
-  done: Check,
-  skipped: Minus,
-  lacking: TriangleAlert,
-} as const;
-const rows = computed(() => {
-  const offline = listOffline(cluster);
-  return run.value.nodes.map((node) => ({
-    name: node.name,
-    state: chooseMark(run.value, node, offline),
-    words: nodeWords(run.value, node, offline),
-  }));
-});
 const updated = computed(() => {
   const { turn } = run.value;
   const hostId = cluster.members.find(({ name }) => name === turn?.node)?.hostId ?? null;
@@ -106,25 +87,11 @@ function choose(choice: Choice): void {
 
 <template>
   <section class="side-section stack-3" aria-labelledby="run-title" data-testid="rolling-run">
-    <header class="row-2 spread">
-      <div class="fills">
-        <h2 id="run-title" class="title-m">Rolling {{ run.kind }}</h2>
-        <p class="muted small-text breaks">Started by {{ run.author }} {{ momentWords(run.startedMs) }}.</p>
-      </div>
-      <IconButton v-if="run.outcome !== null" label="Close the result" :icon="X" @click="closeRun(run.id)" />
+    <header>
+      <h2 id="run-title" class="title-m">Rolling {{ run.kind }}</h2>
+      <p class="muted small-text breaks">Started by {{ run.author }} {{ momentWords(run.startedMs) }}.</p>
     </header>
-    <ol class="nodes stack-1">
-      <li
-        v-for="{ name, state, words } in rows"
-        :key="name"
-        class="row-2"
-        :class="state"
-        :data-testid="`run-of-${name}`"
-      >
-        <component :is="ICONS[state]" class="icon icon-14" aria-hidden="true" />
-        <strong class="breaks">{{ name }}</strong> <span class="muted">{{ words }}</span>
-      </li>
-    </ol>
+    <RunNodes :cluster="cluster" :run="run" />
 
     <Banner v-if="run.pause !== null" :tone="run.pause.kind === 'planned' ? 'accent' : 'warn'" data-testid="run-pause">
       <p><template v-if="run.abort !== null">The abort operation is paused. </template>{{ run.pause.reason }}</p>
@@ -134,15 +101,12 @@ function choose(choice: Choice): void {
     <Banner v-else-if="view.trouble !== null" tone="warn"
       >The rolling update or reboot is waiting. {{ view.trouble }}</Banner
     >
-    <RunResult v-else-if="run.outcome !== null" :cluster="cluster" :run="run" />
     <p v-else class="state breaks" role="status">{{ stateWords(run) }}</p>
-    <template v-if="run.outcome === null">
-      <p v-for="note in run.notes" :key="note" class="muted small-text breaks">{{ note }}</p>
-    </template>
+    <p v-for="note in run.notes" :key="note" class="muted small-text breaks">{{ note }}</p>
     <UpdateOutput v-if="updated !== null" :key="updated.id" :host-id="updated.hostId" :update="updated.id" />
 
     <Banner v-if="resuming.error.value !== null" tone="bad">{{ resuming.error.value }}</Banner>
-    <div v-if="run.outcome === null" class="row-2 wraps">
+    <div class="row-2 wraps">
       <GuardedButton
         v-for="{ choice, text } in choices"
         :key="choice"
@@ -201,30 +165,6 @@ function choose(choice: Choice): void {
 </template>
 
 <style scoped>
-.nodes {
-  margin: 0;
-  padding: 0;
-  list-style: none;
-}
-
-.icon {
-  color: var(--text-faint);
-}
-
-.now .icon {
-  color: var(--accent);
-  animation: turn 0.9s linear infinite;
-}
-
-.paused .icon,
-.lacking .icon {
-  color: var(--warn);
-}
-
-.done .icon {
-  color: var(--accent);
-}
-
 .choice {
   height: auto;
   min-height: 28px;

@@ -9,11 +9,12 @@ import Banner from '../../shared/ui/Banner.vue';
 import { count } from '../../shared/words/time.ts';
 import MendGuest from './MendGuest.vue';
 import MendLost from './MendLost.vue';
+import RunNodes from './RunNodes.vue';
 
 /** Tells how a run has ended, what it has done, and what is not as it was. */
 const { cluster, run } = defineProps<{ cluster: ClusterView; run: Run }>();
 
-/** More than these are folded, so that the panels below stay in sight. */
+/** More than these are folded, so that the result stays in sight. */
 const OPEN_TRIPS = 6;
 
 const ledger = computed(() => ledgerOf(run));
@@ -25,6 +26,7 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
 </script>
 
 <template>
+  <RunNodes :cluster="cluster" :run="run" />
   <Banner :tone="tone" data-testid="run-end">
     <p>{{ stateWords(run) }} Duration: {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
     <template v-if="run.notes.length > 0">

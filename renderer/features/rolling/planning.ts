@@ -1,5 +1,5 @@
 /** The rolling update or reboot that the user is planning. The panel and the ring both show it. */
-import { RefreshCw } from '@lucide/vue';
+import { ListChecks, RefreshCw } from '@lucide/vue';
 import { ref } from 'vue';
 import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
@@ -7,6 +7,7 @@ import { goTo } from '../../shared/routing/route.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import { disabledBecause, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { whyNotNow } from '../../shared/stores/guard.ts';
+import { useDrawer } from '../../shared/stores/drawer.ts';
 
 export interface Planning {
   readonly clusterId: string;
@@ -50,4 +51,13 @@ export function rollingEntries(cluster: ClusterView, only?: string): MenuEntry[]
     ...disabledBecause(whyNotNow('begin-rolling', cluster.id)),
     run: () => beginPlanning(cluster, only),
   });
+}
+
+/** The result has the buttons that restore what a run has left undone, so it can be opened again after its notice has gone. */
+export function resultEntries({ rolling }: ClusterView): MenuEntry[] {
+  const run = rolling?.run;
+  if (run === undefined || run.outcome === null || run.notes.length === 0) return [];
+  return [
+    { kind: 'item', text: `Show the last rolling ${run.kind}`, icon: ListChecks, run: () => useDrawer().show(run.id) },
+  ];
 }

@@ -4,23 +4,20 @@ import type { ShutdownAnswer, ShutdownView } from '../../../electron/host/api.ts
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
-import Button from '../../shared/ui/Button.vue';
+import { whyNotNow } from '../../shared/stores/guard.ts';
+import GuardedButton from '../../shared/ui/GuardedButton.vue';
+import DialogButton from '../../shared/ui/DialogButton.vue';
+import { canStart } from './start-menu.ts';
 
 /** Tells of a cluster that is shutting down, off or starting, on every screen. */
 const { shutdown } = defineProps<{ shutdown: ShutdownView }>();
 
 const call = useCall();
-const isStarting = ref(false);
 /** The answer whose confirmation is shown. It closes when the nodes no longer offer that answer. */
 const asked = ref<string | null>(null);
 const isConfirmed = ref(false);
 const confirming = computed(() => shutdown.answers.find(({ confirmation }) => confirmation === asked.value));
 const isActive = computed(() => ['stopping', 'undoing', 'starting'].includes(shutdown.phase));
-const canStart = computed(
-  () =>
-    shutdown.phase === 'off' ||
-    (shutdown.phase === 'starting' && shutdown.nodes.some(({ activity }) => activity === null)),
-);
 const answer = (kind: ShutdownAnswer): Promise<boolean> => call.run(() => backend.answerShutdown(shutdown.id, kind));
 
 function ask(confirmation: string): void {
@@ -40,31 +37,24 @@ function ask(confirmation: string): void {
       </p>
       <p v-if="call.error.value !== null" class="breaks" role="alert">{{ call.error.value }}</p>
     </div>
-    <Button
+    <GuardedButton
       v-for="{ confirmation, kind, text } in shutdown.answers"
       :key="kind"
       size="s"
       :variant="kind === 'force' ? 'danger' : 'secondary'"
+      :why="kind === 'dismiss' ? null : whyNotNow('start-cluster', shutdown.id)"
       :disabled="call.busy.value"
       @click="confirmation === undefined ? answer(kind) : ask(confirmation)"
     >
       {{ text }}{{ confirmation === undefined ? '' : '…' }}
-    </Button>
-    <Button v-if="canStart" size="s" variant="primary" @click="isStarting = true">Start cluster…</Button>
-    <ActionDialog
-      v-if="isStarting"
-      :title="`Start ${shutdown.cluster}?`"
-      action="Start cluster"
-      :width="520"
-      :act="() => backend.startCluster(shutdown.id)"
-      @close="isStarting = false"
+    </GuardedButton>
+    <DialogButton
+      v-if="canStart(shutdown)"
+      size="s"
+      variant="primary"
+      :dialog="{ kind: 'start-cluster', shutdownId: shutdown.id, name: shutdown.cluster }"
+      >Start cluster…</DialogButton
     >
-      <p>Power on the switches, external storage and any QDevice first.</p>
-      <p>
-        The app sends Wake-on-LAN packets where it can. You can also power the nodes on by hand. They wait for each
-        other and for their storage, start what was running, and resume HA.
-      </p>
-    </ActionDialog>
     <ActionDialog
       v-if="confirming"
       :title="`${confirming.text}?`"

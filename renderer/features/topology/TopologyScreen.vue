@@ -6,6 +6,7 @@ import DrillMark from '../drill/DrillMark.vue';
 import DrillPanel from '../drill/DrillPanel.vue';
 import { whyNotJoin, whyNotNow } from '../../shared/stores/guard.ts';
 import GuardedButton from '../../shared/ui/GuardedButton.vue';
+import { useNotices } from '../../shared/stores/shown-notices.ts';
 import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import HealthPanel from '../health/HealthPanel.vue';
@@ -15,7 +16,7 @@ import type { Ghost } from '../join/ghosts.ts';
 import JoinPanel from '../join/JoinPanel.vue';
 import PlanPanel from '../rolling/PlanPanel.vue';
 import { beginPlanning, planning } from '../rolling/planning.ts';
-import { listOffline, shownRun } from '../rolling/run-state.ts';
+import { listOffline } from '../rolling/run-state.ts';
 import RunPanel from '../rolling/RunPanel.vue';
 import TurnMarks from '../rolling/TurnMarks.vue';
 import { goTo, route } from '../../shared/routing/route.ts';
@@ -89,8 +90,13 @@ watch(
   () => (whatIf.value = null),
 );
 
-const run = computed(() => (cluster.value === null ? null : shownRun(cluster.value)));
-const isRunOpen = computed(() => run.value?.run.outcome === null);
+const notices = useNotices();
+const isRunOpen = computed(() => cluster.value?.rolling?.run.outcome === null);
+/** The marks of a run stay on the diagram as long as its result is in the bar. */
+const run = computed(() => {
+  const view = cluster.value?.rolling;
+  return view !== undefined && (isRunOpen.value || notices.isCurrent(view.run.id)) ? view : null;
+});
 const planned = computed(() =>
   planning.value?.clusterId === cluster.value?.id && !isRunOpen.value ? planning.value : null,
 );
@@ -347,7 +353,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
             <FailurePanel v-if="whatIf !== null" :cluster="cluster" />
             <DrillPanel
-              v-if="cluster.drill"
+              v-if="cluster.drill?.last.outcome === null"
               :key="cluster.drill.last.id"
               :cluster="cluster"
               :drill="cluster.drill.last"
@@ -370,8 +376,6 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             >
               <template #quorum><ToleranceList :cluster="cluster" :broken="broken" /></template>
             </HealthPanel>
-            <!-- A result stays for a day, and the present state matters more. -->
-            <RunPanel v-if="run && !isRunOpen && !planned" :key="run.run.id" :cluster="cluster" :view="run" />
             <Menu opens="right-click" :entries="() => aim()">
               <div @contextmenu.capture="takeAim">
                 <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">

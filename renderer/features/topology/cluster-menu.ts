@@ -2,7 +2,7 @@
 import { Cable, FlaskConical, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
-import { rollingEntries } from '../rolling/planning.ts';
+import { resultEntries, rollingEntries } from '../rolling/planning.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
@@ -13,6 +13,7 @@ import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import { disabledBecause, opens, procedureEntries } from '../../shared/ui/guarded-entry.ts';
 import { otherEngine, theEngine } from '../../shared/words/cluster-words.ts';
 import { whyNotJoin } from '../../shared/stores/guard.ts';
+import { startEntries } from '../shutdown/start-menu.ts';
 
 /** The free hosts that can join, and the way to add another. While the cluster takes none, they all show why. */
 export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
@@ -76,6 +77,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
         })
       : []),
     ...rollingEntries(cluster),
+    ...resultEntries(cluster),
     ...when(!cluster.capabilities.lacksLogs, reportEntry(clusterId)),
     ...listCaptureEntries(cluster),
     ...when(changeLive && newLink(cluster) !== null, {
@@ -105,6 +107,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       ...opens({ kind: 'move-engine', clusterId, to: other }),
     }),
     { kind: 'line' },
+    ...startEntries(clusterId),
     ...procedureEntries(cluster, 'shutdown', {
       kind: 'item',
       text: 'Shut down cluster…',

@@ -95,6 +95,7 @@ export type OpenDialog =
     }
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'shut-down-cluster'; readonly clusterId: string }
+  | { readonly kind: 'start-cluster'; readonly shutdownId: string; readonly name: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
   | { readonly kind: 'drill'; readonly clusterId: string; readonly fault: Fault | null }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }
@@ -160,6 +161,7 @@ const DIALOG_ACTIONS: Readonly<Record<Exclude<OpenDialog['kind'], 'guests' | 'ha
   'separate-node': 'separate-node',
   'shut-down-cluster': 'shut-down-cluster',
   standby: 'begin-standby',
+  'start-cluster': 'start-cluster',
   'support-report': null,
   'uninstall-agent': 'uninstall-agent',
   wake: 'wake-node',
@@ -173,6 +175,7 @@ function findAction(dialog: OpenDialog): Action | null {
 
 /** The reason why the action of this dialog is not possible now, or null. */
 export function whyNotOpen(dialog: OpenDialog): string | null {
+  if (dialog.kind === 'start-cluster') return whyNotNow('start-cluster', dialog.shutdownId);
   const action = findAction(dialog);
   const id = 'clusterId' in dialog ? dialog.clusterId : 'hostId' in dialog ? dialog.hostId : null;
   const nodeId = 'nodeId' in dialog ? (dialog.nodeId ?? undefined) : undefined;

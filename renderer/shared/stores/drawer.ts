@@ -1,54 +1,36 @@
-/** The bar of operations below the page, the drawer that opens from it, and what follows when one of them ends. */
+/** The drawer that opens from the bar below the page, and what follows when an operation ends. */
 import { defineStore } from 'pinia';
-import { computed, ref, shallowReactive, watch } from 'vue';
+import { ref, watch } from 'vue';
 import type { OperationView } from '../../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from './fleet.ts';
-import { leavesAtMs, recent } from './recent-operations.ts';
+import { useNotices } from './shown-notices.ts';
 
 /** How long a new node stays selected on the ring, in milliseconds. */
 const WELCOME_MS = 8_000;
 
 export const useDrawer = defineStore('operations-drawer', () => {
   const fleet = useFleet();
+  const notices = useNotices();
   const isOpen = ref(false);
   /** The operation that the user asked for last. */
   const shown = ref<string | null>(null);
-  /** When this page saw the latest outcome of an operation. Null once the user has closed it. */
-  const news = shallowReactive(new Map<string, number | null>());
-  const nowMs = ref(Date.now());
-  const dated = computed(() =>
-    recent(
-      fleet.operations.flatMap((operation) => {
-        const seenMs = news.get(operation.id);
-        return seenMs === null ? [] : [{ operation, newsMs: seenMs ?? operation.endedMs ?? operation.startedMs }];
-      }),
-      nowMs.value,
-    ),
-  );
-  /** The operations of the bar, the one that it names first. */
-  const current = computed(() => dated.value.map(({ operation }) => operation));
-  watch(
-    [() => Math.min(...dated.value.map(leavesAtMs)), nowMs],
-    ([nextMs], _, onCleanup) => {
-      if (nextMs === Infinity) return;
-      const timer = setTimeout(() => (nowMs.value = Math.max(nextMs, Date.now())), nextMs - Date.now());
-      onCleanup(() => clearTimeout(timer));
-    },
-    { immediate: true },
-  );
+  /** The drawer has opened by itself, so it closes with the notice. */
+  let isUnasked = false;
   /** Operations that were started from this page, by the screen at that time. */
   const own = new Map<string, string>();
 
   function show(operationId: string | null): void {
     shown.value = operationId;
     isOpen.value = true;
+    isUnasked = false;
   }
 
-  /** The bar shows an operation that the user has just started. The drawer opens only on request. */
+  /** The bar shows an operation that the user has just started. */
   function follow({ operation }: { readonly operation: string }): void {
     own.set(operation, route.value.screen);
-    shown.value = operation;
+    // The report of a rolling run has buttons that start work on guests, and shows their effect itself.
+    if (!isOpen.value || notices.find(shown.value)?.kind !== 'rolling') shown.value = operation;
   }
 
   watch(() => route.value.screen, fold);
@@ -66,11 +48,6 @@ export const useDrawer = defineStore('operations-drawer', () => {
 
   function fold(): void {
     isOpen.value = false;
-  }
-
-  /** Takes the operations that have ended out of the bar. */
-  function clear(): void {
-    for (const { id, state } of fleet.operations) if (state !== 'running') news.set(id, null);
   }
 
   /** The user is still where the operation was started. */
@@ -100,12 +77,10 @@ export const useDrawer = defineStore('operations-drawer', () => {
     () => fleet.snapshot,
     (_, before) => {
       const former = new Map(before?.operations.map((operation) => [operation.id, operation]));
-      for (const id of news.keys()) if (fleet.operation(id) === null) news.delete(id);
       for (const operation of fleet.operations) {
-        const { id, kind, result, state } = operation;
+        const { id, kind, state } = operation;
         const was = former.get(id);
         showNewCluster(operation);
-        if (was !== undefined && (was.state !== state || was.result !== result)) news.set(id, Date.now());
         if (state === 'running' || was?.state !== 'running') continue;
         if (state === 'done' && kind === 'join') welcome(operation);
         own.delete(id);
@@ -113,5 +88,25 @@ export const useDrawer = defineStore('operations-drawer', () => {
     },
   );
 
-  return { isOpen, shown, current, show, follow, fold, clear };
+  // The panel of a drill or of a rolling run goes at its end. Whoever was watching it gets the result in its place.
+  watch(
+    () => notices.changes,
+    (changes, before) => {
+      const isWatched = ({ clusterId, id, isOpen: goesOn, kind }: OperationView): boolean =>
+        (kind === 'rolling' || (kind === 'drill' && id === fleet.cluster?.drill?.last.id)) &&
+        goesOn !== true &&
+        clusterId === fleet.cluster?.id &&
+        before.some((was) => was.id === id && was.isOpen === true);
+      const ended = route.value.screen === 'topology' ? changes.find(isWatched) : undefined;
+      if (ended === undefined) return;
+      show(ended.id);
+      isUnasked = true;
+    },
+  );
+  watch(
+    () => notices.isCurrent(shown.value),
+    (isCurrent) => isUnasked && !isCurrent && fold(),
+  );
+
+  return { isOpen, shown, show, follow, fold };
 });

@@ -44,8 +44,8 @@ async function assertRollbackIsPrimary(page: Page): Promise<void> {
 async function toldToItsEnd(page: Page): Promise<string[]> {
   await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
   await page
-    .getByText(/^Version \d+ was rolled back after cluster communication was interrupted\.$/)
-    .first()
+    .getByTestId('ended-line')
+    .getByText(/^Version \d+ was rolled back: /)
     .waitFor();
   await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
   const noted = await page.evaluate<string[]>('window.noted');

@@ -51,13 +51,17 @@ test('What if starts a drill, whose report Timeline keeps', async (context) => {
   await page.getByTestId('health-recovery').getByRole('button').first().click();
   await shows('last-drill', /Last confirmed by a drill: .* \(Isolate pve1\)/);
   await showInBothThemes('passed');
-  await page.getByTestId('drill-move-back').click();
-  await page.getByTestId('drill-move-back').waitFor({ state: 'detached' });
+  assert.equal(await page.getByText('All interrupted workloads ran again').count(), 1);
+  await page.getByRole('button', { name: 'Close the result' }).click();
+  await page.getByTestId('operations-drawer').waitFor({ state: 'detached' });
+  assert.equal(await page.getByTestId('ended-line').count(), 0);
 
   await page.getByRole('link', { name: /^Timeline/ }).click();
   await page.getByText('Drills', { exact: true }).click();
   await shows('drills', /Isolate pve1.*Passed/s);
   await showInBothThemes('timeline');
+  await page.getByTestId('drill-move-back').click();
+  await page.getByTestId('drill-move-back').waitFor({ state: 'detached' });
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByTestId('drill-report').click()]);
   await page.setContent(readFileSync(await download.path(), 'utf8'));
   await page.getByRole('cell', { name: 'pve-ha-lrm: service status vm:100 started' }).waitFor();

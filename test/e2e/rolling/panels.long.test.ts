@@ -119,10 +119,11 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   while (run.pause !== null) run = await sim.resume({ accepts: true });
   ha.shown = inventedHa([inventedResource('db', null, { state: 'failed' })]);
   showRun(run);
+  await shown('cluster-menu').click();
+  await page.getByRole('menuitem', { name: 'Show the last rolling update' }).click();
   const button = (name: string) => shown('run-end').getByRole('button', { name });
   await button('Clear error for db…').waitFor();
-  const top = async (id: string): Promise<number> => (await shown(id).boundingBox())?.y ?? NaN;
-  assert.ok((await top('health')) < (await top('rolling-run')), 'the result pushes Health down');
+  assert.equal(await shown('rolling-run').count(), 0, 'the result stands beside Health');
   await pictures(view, 'result');
   assert.deepEqual(await accessibilityProblems(page), []);
   await button('Start osd.3').click();
@@ -132,6 +133,7 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   await page.getByRole('dialog').getByRole('button', { name: 'Clear error' }).click();
   await gets(ha.cleared);
   assert.deepEqual([repaired, ha.cleared], [['ceph:osd.3', 'replica:200-0'], ['db']]);
+  await shown('operations-fold').click();
 });
 
 test('the question whether to remove a node is not answered with "Yes"', async () => {

@@ -21,6 +21,7 @@ after(async () => {
 });
 
 const bar = () => view.page.getByTestId('shutdown-bar');
+const result = () => view.page.getByTestId('ended-line');
 
 async function show(name: string): Promise<void> {
   for (const colorScheme of ['light', 'dark'] as const) {
@@ -57,7 +58,7 @@ test('a cancellation starts the guests again', async () => {
   await shutDown();
   await expectCalm('Shut down VM 110', '2-stopping');
   await bar().getByRole('button', { name: 'Cancel the shutdown' }).click();
-  await bar().getByText('The shutdown of pve-demo was undone.').waitFor();
+  await result().getByText('The shutdown of pve-demo was undone.').waitFor();
 });
 
 test('the app is calm while the cluster is off or starting, and the start restores it', async () => {
@@ -65,15 +66,25 @@ test('the app is calm while the cluster is off or starting, and the start restor
   await shutDown();
   await expectCalm('No node responds', '3-off');
   assert.deepEqual(await accessibilityProblems(page), []);
+  assert.deepEqual(await bar().getByRole('button').allInnerTexts(), ['Start cluster…']);
+  assert.equal(await result().count(), 0, 'the result of the canceled shutdown is replaced');
+  assert.deepEqual(
+    demo.app.snapshot().lab?.nodes.map(({ state }) => state),
+    ['stopped', 'stopped', 'stopped', 'running'],
+  );
+  await page.getByTestId('cluster-menu').click();
+  await page.getByRole('menuitem', { name: 'Start cluster…' }).waitFor();
+  await page.keyboard.press('Escape');
   await demo.api.labStart('pve1');
   await expectCalm('Power on pve2 and pve3', '4-no-quorum');
   await demo.api.labStart('pve2');
   await bar().getByRole('button', { name: 'Start without pve3' }).waitFor();
   await expectCalm('The nodes wait for pve3', '5-waiting');
+  assert.equal(await page.getByTestId('health').getByRole('listitem').count(), 6);
   await page.getByTestId('node-pve3').getByText('Waiting for it to boot.').waitFor();
   await bar().getByRole('button', { name: 'Start cluster…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Start cluster' }).click();
-  await bar().getByText('pve-demo has started.').waitFor();
+  await result().getByText('pve-demo has started.').waitFor();
   await show('6-started');
   const { guests } = await demo.api.guests(demo.cluster('pve-demo').id);
   assert.deepEqual(
@@ -81,8 +92,9 @@ test('the app is calm while the cluster is off or starting, and the start restor
     ['pve1', 'pve2', 'pve3', 'pve3', 'pve1'].map((node) => `${node} running`),
   );
   assert.equal(demo.cluster('pve-demo').health.label, 'Healthy');
-  await bar().getByRole('button', { name: 'Dismiss' }).click();
-  await bar().waitFor({ state: 'detached' });
+  assert.equal(await bar().count(), 0);
+  await result().getByRole('button', { name: 'Close' }).click();
+  await result().waitFor({ state: 'detached' });
 });
 
 test('a refused shutdown is checked again without closing its dialog', async () => {

@@ -12,7 +12,7 @@ type Call = keyof BackendApi;
 /** These calls change no node. A new call belongs here only if that is true of it too; otherwise it needs an action. */
 const CHANGE_NO_NODE = `
   acknowledge addHost addOtherNodes approveKey askBeforeStop backupJobs cancel captureScript changeHost checkAgain checkNetwork checkUp
-  closeCapture closeConsole closeScreen commandLog confHistory configuredHosts dependents dismiss dismissDamage drillReport drills endUpload
+  closeCapture closeConsole closeScreen commandLog confHistory configuredHosts dependents dismissDamage drillReport drills endUpload
   eventLog exportCommandLog fenceParameters fileHistory fileVersion firewall forecastFailure forgetSecrets giveSecret guestBackups
   guestDetails guestMaterial guests haState hostGuests incidents labCut labCutLink labHeal labKill labReplaceKey labStart leaveDemo leftovers
   linesAround linkHistory linkPairs listPage logLines machines markCluster markOff nodeInterfaces nodeSoftware offerOtherNodes openCapture
