@@ -11,7 +11,7 @@ export interface ShutdownRequest {
 /**
  * `cancel` starts the guests again. `force` powers off the guests that are overdue. `skip-nodes` and `skip-storage` end a wait of the
  * start. `join-nodes` starts the cluster services on nodes that took no part, and `force-quorum` goes on without nodes that are off.
- * `dismiss` only removes the record of this app.
+ * `dismiss` only removes the record of this app, when the nodes are on and their jobs are not running.
  */
 export type ShutdownAnswer =
   | 'cancel'

@@ -140,6 +140,20 @@ for (const type of ['agent', 'proxmox', 'pcs'] satisfies RealType[]) {
       assert.deepEqual(listRefused(state, 'change-running'), listBlockedBy('change'));
     });
 
+    test('wait for the marked change of another computer, and name its owner', () => {
+      const operation = {
+        id: 'a1',
+        kind: 'drill',
+        title: 'Failure drill',
+        author: 'ann@laptop',
+        effects: [],
+        nodes: [],
+      };
+      const state = withCluster(healthy, ({ facts }) => ({ facts: { ...facts, operation } }));
+      assert.deepEqual(listRefused(state, 'change-running'), listBlockedBy('change'));
+      assert.match(whyRefused(state, { action: 'apply-conf', id: 'prod' })?.message ?? '', /Failure drill.*ann@laptop/);
+    });
+
     test('wait neither for work on guests, nor for another cluster, nor for a change that only watches', () => {
       const guests = { doing: 'back-up', vmids: [100] } as const;
       for (const more of [{ kind: 'change-guests', guests }, { clusterId: 'test' }, { isWatching: true }] as const)

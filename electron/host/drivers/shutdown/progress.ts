@@ -56,7 +56,7 @@ export function describeProgress(record: ShutdownRecord, seen: Sightings): Words
     const title = end.phase === 'started' ? `${cluster} has started.` : `The shutdown of ${cluster} was undone.`;
     const outcome = end.failures.length > 0 ? end.failures : ['Everything that was running has been started again.'];
     const detail = toDetail(...new Set([...outcome, ...(end.notes ?? [])]));
-    return { phase: end.phase, title, ...detail, needsAttention: end.failures.length > 0, answers: [DISMISS] };
+    return { phase: end.phase, title, ...detail, needsAttention: end.failures.length > 0, answers: [] };
   }
   const halted = [...byNode].flatMap(([name, { phase }]) => (phase === 'halted' ? name : []));
   if (halted.length > 0) {

@@ -216,6 +216,9 @@ export class Shutdowns implements Follower {
       return { name, host, activity: report === undefined ? null : (report.lines.at(-1) ?? '') };
     });
     const { cluster, id } = record;
+    const progress = describeProgress(record, this.#sightingsOf(record));
+    // The start needs the record. It can be dismissed only while a node is on, and runs no job that would end it.
+    const isAnyOn = this.#hostsOf(record).some(({ ssh }) => ssh !== null);
     return {
       id,
       cluster,
@@ -223,7 +226,8 @@ export class Shutdowns implements Follower {
       nodes,
       offlineHosts: listOfflineHosts(record).map(({ host }) => host),
       isSeenOff: record.seen === 'off',
-      ...describeProgress(record, this.#sightingsOf(record)),
+      ...progress,
+      answers: progress.answers.filter(({ kind }) => kind !== 'dismiss' || isAnyOn),
     };
   }
 
