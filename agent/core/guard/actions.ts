@@ -11,7 +11,7 @@ export interface Rule<Procedure extends string = string> {
   readonly node?: 'online' | 'connected' | 'removable';
   /** The action concerns hosts, which must be fit for this purpose. */
   readonly host?: 'connected' | 'agent' | 'agent-removal' | 'creation' | 'join';
-  /** The action brings a broken cluster back, so neither a fault nor another change may block it. Read-only mode does. */
+  /** The action brings a broken cluster back, so no fault blocks it, and no other change does for long. Read-only mode does. */
   readonly isEmergency?: true;
   /** The action ends work that has already begun, for example under an earlier release. */
   readonly endsWork?: true;
@@ -55,6 +55,7 @@ export const ACTIONS = {
   retry: { waitsFor: 'cluster', allowsOtherAgent: true },
 
   repair: { isEmergency: true },
+  'force-quorum': { isEmergency: true },
   'wake-node': { isEmergency: true },
   'recover-guests': { isEmergency: true },
 

@@ -8,7 +8,7 @@ import { isOrAre } from '../counted.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { ruleOf, type Action, type NeededProcedure, type Rule } from './actions.ts';
 import { whyUnfit } from './host-fitness.ts';
-import { findClusterChange, findHostChange, isExclusive } from './running-change.ts';
+import { findClusterChange, findHostChange, isExclusive, whyRepairWaits } from './running-change.ts';
 import type { GuardedCluster, GuardedHost, GuardState, Unsupported } from './state.ts';
 
 export interface Attempt {
@@ -90,6 +90,7 @@ const checkMode: Check = ({ cluster, hosts, state: { clusters, marks, onlyReads 
 };
 
 const checkRunningChange: Check = ({ action, cluster, hosts, rule: { waitsFor }, state: { operations } }) => {
+  if (action === 'repair') return refuse('change-running', cluster && whyRepairWaits(cluster));
   if (waitsFor === undefined) return null;
   // A paused run lets the administrator fix the cluster, but only one run can be open.
   const isSecondRun = action === 'begin-rolling' && cluster?.rolling?.run.outcome === null;

@@ -1,5 +1,5 @@
 /** Names the change that keeps others from starting on a cluster or a host, whichever computer has started it. */
-import { describeOperation } from '../health/observation/operation-mark.ts';
+import { describeOperation, whyOperationRefuses } from '../health/observation/operation-mark.ts';
 import { isUnderWay } from '../rolling/run.ts';
 import { withFullStop } from '../typography.ts';
 import type { GuardedCluster, GuardedOperation } from './state.ts';
@@ -32,3 +32,9 @@ export function findClusterChange(operations: readonly GuardedOperation[], clust
   if (firewallChange) return `${firewallChange.author} is changing the firewall.`;
   return facts.underWay.map(withFullStop)[0] ?? null;
 }
+
+/** The lock of a cluster holds a repair off for a limited time. A standby of this app has a mark, but takes no lock. */
+export const whyRepairWaits = ({ facts: { operation } }: GuardedCluster): string | null =>
+  operation === undefined || (operation.isOwn && operation.kind === 'keep-running')
+    ? null
+    : whyOperationRefuses(operation, true);

@@ -133,7 +133,7 @@ export const confCalls = {
   },
   expectVotes: {
     input: z.tuple([id, z.number().int().min(1, 'Expected votes must be at least 1.').max(1_000_000)]),
-    permission: 'repair',
+    permission: 'force-quorum',
     run: (context, hostId, votes) => {
       const { fleet } = context;
       const clusterId = fleet.hosts().find((host) => host.id === hostId)?.clusterId ?? null;

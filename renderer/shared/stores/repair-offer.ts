@@ -24,7 +24,7 @@ export interface RepairOffer {
 
 export function toRepairButton({ id }: ClusterView, { kind, request, text }: Offer): RepairOffer {
   return {
-    // In a capture and in read-only mode, the repair only shows its commands.
+    // While the guard refuses a repair, its dialog only shows the commands.
     text: whyNotNow('repair', id) === null || kind !== 'steps' ? text : `Show how to ${lowerFirst(text)}`,
     run: () => openRepair(id, request, kind === 'file'),
   };

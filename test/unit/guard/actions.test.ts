@@ -38,6 +38,7 @@ const BLOCKED_BY: Readonly<Record<Action, readonly Obstacle[] | 'its host'>> = {
   'end-change': [],
   retry: ['change'],
   repair: [],
+  'force-quorum': [],
   'wake-node': [],
   'recover-guests': [],
   'apply-firewall': ['change', 'files'],
@@ -149,7 +150,10 @@ for (const type of ['agent', 'proxmox', 'pcs'] satisfies RealType[]) {
         effects: [],
         nodes: [],
       };
-      const state = withCluster(healthy, ({ facts }) => ({ facts: { ...facts, operation } }));
+      const marked = (more: object): Snapshot =>
+        withCluster(healthy, ({ facts }) => ({ facts: { ...facts, operation: { ...operation, ...more } } }));
+      const state = marked({ admitsRepair: true });
+      assert.deepEqual([codeOf(marked({}), 'repair'), codeOf(marked({}), 'force-quorum')], ['change-running', null]);
       assert.deepEqual(listRefused(state, 'change-running'), listBlockedBy('change'));
       assert.match(whyRefused(state, { action: 'apply-conf', id: 'prod' })?.message ?? '', /Failure drill.*ann@laptop/);
     });
