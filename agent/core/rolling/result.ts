@@ -5,7 +5,7 @@ import { ledgerOf, type Ledger, type Packages, type Trip } from './ledger.ts';
 import { tripOf } from './observe.ts';
 import type { Run } from './run.ts';
 
-export function durationWords(ms: number): string {
+function durationWords(ms: number): string {
   const seconds = Math.max(1, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} s`;
   const minutes = Math.round(seconds / 60);

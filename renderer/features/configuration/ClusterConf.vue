@@ -21,6 +21,7 @@ import Loading from '../../shared/ui/Loading.vue';
 import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
 import { steady } from '../../shared/ui/steady.ts';
 import { isOnTrial } from '../../shared/words/trial-words.ts';
+import { useFleet } from '../../shared/stores/fleet.ts';
 import { useClusterDraft } from './cluster-draft.ts';
 import ComparePane from './ComparePane.vue';
 import ConfEditor from './ConfEditor.vue';
@@ -67,6 +68,7 @@ const versionStep = steady(() => {
   const why = changed.value ? whyVersionSkips(history.value, version.value ?? 0, opened.value.nextVersion) : null;
   return { from: version.value, to: raised.value.version, why };
 });
+const fleet = useFleet();
 const readOnly = computed(() => cluster.writability === 'read-only');
 /** During a trial the nodes regain quorum by themselves. */
 const repair = computed(() => offerRepair(cluster));
@@ -164,7 +166,7 @@ watch(
         data-testid="apply"
         @click="draft.openReview()"
       >
-        Apply…
+        {{ fleet.mark.readOnly ? 'Review…' : 'Apply…' }}
       </Button>
     </template>
 

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { ledgerOf } from '../../../agent/core/rolling/ledger.ts';
-import { describeTrips, durationWords, packageWords } from '../../../agent/core/rolling/result.ts';
+import { describeTrips, packageWords } from '../../../agent/core/rolling/result.ts';
 import type { Run } from '../../../agent/core/rolling/run.ts';
 import { stateWords } from '../../../agent/core/rolling/words.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
@@ -26,26 +26,28 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
 </script>
 
 <template>
-  <RunNodes :cluster="cluster" :run="run" />
-  <Banner :tone="tone" data-testid="run-end">
-    <p>{{ stateWords(run) }} Duration: {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
-    <template v-if="run.notes.length > 0">
-      <p class="heading"><strong>Differences from the state before the rolling update or reboot:</strong></p>
-      <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
-    </template>
-    <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />
-    <MendLost :cluster="cluster" :run="run" />
-  </Banner>
-  <details v-for="{ node, packages } in updated" :key="node" class="small-text">
-    <summary>{{ node }}: {{ count(packages.count, 'package') }} updated</summary>
-    <p class="muted breaks">{{ packageWords(packages) }}</p>
-  </details>
-  <details v-if="trips.length > 0" class="small-text" :open="trips.length <= OPEN_TRIPS" data-testid="run-trips">
-    <summary>Migrations and downtime</summary>
-    <p v-for="trip in trips" :key="trip.key" class="line breaks">
-      {{ trip.name }}: <span class="muted">{{ trip.words }}</span>
-    </p>
-  </details>
+  <div class="stack-3">
+    <RunNodes :cluster="cluster" :run="run" />
+    <Banner :tone="tone" data-testid="run-end">
+      <p>{{ stateWords(run) }}</p>
+      <template v-if="run.notes.length > 0">
+        <p class="heading"><strong>Differences from the state before the rolling update or reboot:</strong></p>
+        <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
+      </template>
+      <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />
+      <MendLost :cluster="cluster" :run="run" />
+    </Banner>
+    <details v-for="{ node, packages } in updated" :key="node" class="small-text">
+      <summary>{{ node }}: {{ count(packages.count, 'package') }} updated</summary>
+      <p class="muted breaks">{{ packageWords(packages) }}</p>
+    </details>
+    <details v-if="trips.length > 0" class="small-text" :open="trips.length <= OPEN_TRIPS" data-testid="run-trips">
+      <summary>Migrations and downtime</summary>
+      <p v-for="trip in trips" :key="trip.key" class="line breaks">
+        {{ trip.name }}: <span class="muted">{{ trip.words }}</span>
+      </p>
+    </details>
+  </div>
 </template>
 
 <style scoped>

@@ -93,6 +93,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'drill/DrillDialog': ['topology', 'Topology'],
   'shutdown/ShutdownBar': ['topology', 'Topology'],
   'shutdown/ShutdownDialog': ['shut down cluster', 'Shut down cluster…'],
+  'shutdown/StartDialog': ['topology', 'Topology'],
   'shell/CaptureBar': ['topology', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
   'configuration/NewConfDialog': ['without a cluster', 'Edit a corosync.conf without a cluster'],
