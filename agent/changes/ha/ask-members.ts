@@ -121,7 +121,7 @@ export function checkStorages(
           own,
           `On ${node}, ${id} (${source}) ${fault}. Disk I/O on this storage is stalled. HA does not move guests in response to a storage failure.`,
         );
-        for (const { name } of own) away.set(name, [...(away.get(name) ?? []), id]);
+        for (const { name } of own) away.getOrInsert(name, []).push(id);
         continue;
       }
       const mount = readNfsMount(said(answer.value, `mount ${index}`) ?? '');

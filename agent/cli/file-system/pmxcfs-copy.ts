@@ -54,7 +54,7 @@ async function run(
   open: typeof withDatabase,
   work: (copy: Copy) => Promise<void>,
 ): Promise<number> {
-  const client = await connectSocket<CopyControl>(layout.fileSystemSocket, {}, ANSWER_MS).catch(() => null);
+  using client = await connectSocket<CopyControl>(layout.fileSystemSocket, {}, ANSWER_MS).catch(() => null);
   const file = join(layout.treeState, DATABASE);
   if (client === null && !existsSync(file)) {
     complain(`${file} does not exist.\n`);
@@ -66,8 +66,6 @@ async function run(
   } catch (error) {
     complain(`pmxcfs: ${messageOf(error)}\n`);
     return EXIT.failed;
-  } finally {
-    client?.close();
   }
 }
 

@@ -27,9 +27,7 @@ const found = new WeakMap<ClusterView, readonly BrokenPair[]>();
 
 /** Pairs of members with broken links. Cached for each state of the cluster. */
 export function brokenIn(cluster: ClusterView): readonly BrokenPair[] {
-  const pairs = found.get(cluster) ?? brokenPairs(cluster.members);
-  found.set(cluster, pairs);
-  return pairs;
+  return found.getOrInsertComputed(cluster, () => brokenPairs(cluster.members));
 }
 
 type Ports = Pick<ClusterMember, 'addresses' | 'ports'>;

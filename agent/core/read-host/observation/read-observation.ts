@@ -102,8 +102,7 @@ class Reader {
     if (answer?.kind === 'said' && answer.code === NO_FILE) return absent(this.timeOf(name));
     if (answer?.kind !== 'said' || answer.code !== 0) return this.failure(name);
     try {
-      const results = parsed.get(answer) ?? new Map<string, unknown>();
-      parsed.set(answer, results);
+      const results = parsed.getOrInsert(answer, new Map<string, unknown>());
       if (!results.has(key)) results.set(key, parse(answer.text));
       return knownOrAbsent(results.get(key) as T | null, this.timeOf(name));
     } catch (error) {
