@@ -34,6 +34,21 @@ test('a message is read without its program, and in the form of dmesg', async ()
     assert.match(await said(line), answer, line);
 });
 
+test('a reset by Pacemaker itself is told with its reason', async () => {
+  for (const [line, answer] of [
+    ['pacemaker-controld[9]: emerg: Signaling sbd[7] to panic the system: Quorum lost', /had lost quorum/],
+    ['crmd[9]: emerg: Signaling sbd(7) to panic the system: crm_update_quorum', /had lost quorum/],
+    ['pacemaker-controld[9]: emerg: Panicking the system directly: Notified of own fencing', /its own fencing/],
+    ['pacemaker-fenced[9]: emerg: Panicking the system directly: Watchdog self-fencing required', /fence itself/],
+    ['pacemakerd[9]: emerg: Panicing the system directly: pcmk_child_exit', /one of its daemons had failed/],
+    ['pacemakerd[9]: emerg: Panicking the system directly: Received SIGQUIT', /of this: Received SIGQUIT/],
+  ] as const) {
+    const summary = await said(at(1, `db1 ${line}`));
+    assert.match(summary, /Pacemaker reset it, because /, line);
+    assert.match(summary, answer, line);
+  }
+});
+
 test('lines without a date beside others are named', async () => {
   const paste = `${at(1, `db1 corosync[7]: [MAIN  ] ${PAUSE}`)}\n[ 47.1] igb 0000:01:00.0 eno1: NIC Link is Down\n`;
   assert.deepEqual((await explained({ paste })).notes, [

@@ -167,6 +167,9 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   const confirmation = findConfirmation(lines, error);
   if (confirmation !== null && !has('expired')) return confirmation;
+  const panic = lines.find(({ sign }) => sign.state === 'expired' && sign.why !== undefined);
+  if (panic !== undefined)
+    return told(`Pacemaker reset it, because ${panic.sign.why}`, 'Pacemaker reset them', { causes: ['fenced'] });
   if (has('told'))
     return told(
       'the node was notified that it had been fenced while it was still running, which causes Pacemaker to shut down there',

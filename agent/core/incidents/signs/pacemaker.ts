@@ -22,6 +22,19 @@ function ordered(peer: string, why: string): Sign {
   return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }
 
+/** Older versions log the name of the calling function as the reason (pcmk__panic in lib/common/watchdog.c). */
+const PANICS: readonly (readonly [RegExp, string])[] = [
+  [/quorum/i, 'it had lost quorum, and no-quorum-policy is "fence" or "suicide"'],
+  [/own fencing|stonith_notify|fence_notif/, 'it was notified of its own fencing, and fence-reaction is "panic"'],
+  [/self-fencing|stonith_action|execute_agent/, 'the cluster had told it to fence itself'],
+  [/Subdaemon failed|child_exit|process_exit/, 'one of its daemons had failed'],
+];
+
+function selfReset(reason: string): Sign {
+  const why = PANICS.find(([pattern]) => pattern.test(reason))?.[1] ?? `of this: ${reason.slice(0, 100)}`;
+  return { kind: 'watchdog', state: 'expired', why };
+}
+
 const confirmed = (peer: string): Sign => ({ kind: 'fence', peer, state: 'confirmed' });
 
 /** `line` names the action, and the client where a person has asked for it. */
@@ -97,6 +110,7 @@ export const PACEMAKER: readonly Pattern[] = [
   ],
   [/Couldn't find anyone to fence \((?:reboot|off)\) (\S+)/, (name) => fenceResult(name, 'No such device')],
   [/Too many failures (?:\(\d+\) )?to fence ([^\s,]+)/, (name) => fenceResult(name, 'too many failures')],
+  [/(?:Signall?ing sbd\S* to panic the system|Panick?ing the system directly): (.*)/, selfReset],
   [/We were alleged?ly just fenced/, { kind: 'fence', peer: null, state: 'told' }],
   [
     /(?:\*|Actions:|notice:) +(?:Move|Recover) +(?!\S*(?:fence|stonith))([^\s#]+)(?:\s|#011)+\( *(?:[A-Z]\w+ )?(\S+) -> (\S+?) *\)/,
