@@ -80,6 +80,13 @@ test('the correction of /etc/hosts keeps the domain, the aliases and the other h
     '192.0.2.99 db1-ipmi': '192.0.2.99 db1-ipmi',
     '2001:db8::1 db1': '2001:db8::1 db1',
     '# 192.0.2.9 db1': '# 192.0.2.9 db1',
+    '  192.0.2.9 db1': '  192.0.2.1 db1',
+    '\t127.0.0.1 localhost DB1': '\t127.0.0.1 localhost',
+    '192.0.2.9 DB1.example.com': '192.0.2.1 DB1.example.com',
+    '192.0.2.9 db1# old': '192.0.2.1 db1# old',
+    '127.0.0.1 localhost db1#added': '127.0.0.1 localhost#added',
+    '127.0.0.1 localhost db1 # was db1 once': '127.0.0.1 localhost # was db1 once',
+    '127.0.0.1 localhost # not db1': '127.0.0.1 localhost # not db1',
   };
   const output = execFileSync('sh', ['-c', command], { input: Object.keys(lines).join('\n'), encoding: 'utf8' });
   assert.deepEqual(output.split('\n'), Object.values(lines));

@@ -29,13 +29,13 @@ const escapeDots = (word: string): string => word.replaceAll('.', String.raw`\.`
 
 /**
  * `wrong`: the addresses to which the name resolves now, and should not. A line that belongs to the name gets the new address, so that
- * it keeps its domain and aliases. Any other line only loses the name.
+ * it keeps its domain and aliases. Any other line only loses the name. The resolver ignores indentation, letter case and comments.
  */
 export function listHostsSteps(node: string, name: string, address: string, wrong: readonly string[]): FixStep[] {
-  const line = `^(${wrong.map(escapeDots).join('|')})`;
+  const line = String.raw`^\s*(${wrong.map(escapeDots).join('|')})`;
   const word = escapeDots(name);
   // shellcheck skip: This is a sed program.
-  const script = String.raw`/${line}\s+${word}(\.|\s|$)/s/^\S+/${address}/; /${line}\s/s/\s+${word}(\s|$)/\1/`;
+  const script = String.raw`/${line}\s+${word}([.#]|\s|$)/Is/\S+/${address}/; /${line}\s/Is/^([^#]*[^#[:space:]])\s+${word}(#|\s|$)/\1\2/I`;
   const replace = {
     node,
     title: `Correct the address of ${name} in /etc/hosts`,
