@@ -25,14 +25,14 @@ export interface Reading {
   readonly nodes: readonly NodeReading[];
 }
 
-export async function readTools({ nodes, type }: Target): Promise<Reading> {
+export async function readTools({ nodes, type }: Pick<Target, 'nodes' | 'type'>): Promise<Reading> {
   const read = nodes.map(async (node) => [node.name, (await node.attemptOnConsole(READ_TOOLS[type])).stdout] as const);
   const outputs = Object.fromEntries(await Promise.all(read));
   return { outputs, nodes: parseReadings(outputs) };
 }
 
 /** Resolves to the second of two equal readings, or to the last one of a cluster that keeps changing. */
-export async function waitUntilStill(target: Target): Promise<Reading> {
+export async function waitUntilStill(target: Pick<Target, 'nodes' | 'type'>): Promise<Reading> {
   let last = await readTools(target);
   const isStill = async (): Promise<boolean> => {
     const previous = last;
