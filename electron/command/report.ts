@@ -44,6 +44,11 @@ const toFinding = ({ cause, checks, effects, finding, nodes, quotes, tone }: Pro
   steps: finding.remedy?.steps ?? [],
 });
 
+/** The files may show no quorum at all, or only a part of the nodes without it. */
+const lacksQuorumState = ({ facts, health }: ClusterView): boolean =>
+  facts.isPartial === true &&
+  (facts.lacksQuorumState === true || health.causes.flatMap(withEffects).some(({ id }) => id === 'state-unknown'));
+
 /** Programs read these fields from `--json`, and from the notifications of `watch`. */
 export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
   if (cluster === null) {
@@ -75,9 +80,13 @@ export function buildReport({ cluster, gaps, isComplete, targets }: Subject) {
     isReachable,
     label: isDoubted ? PARTLY_VERIFIED : health.label,
     summary: (isDoubted && (isComplete || gaps.length === 0 ? doubts : gaps).join(' ')) || describeAlarm(health.alarm),
-    quorate: isReachable ? quorum.quorate : null,
+    quorate: isReachable && !lacksQuorumState(cluster) ? quorum.quorate : null,
     nodes: isReachable
-      ? members.map((node) => ({ name: node.name, isOnline: node.state !== 'absent', state: node.status.state }))
+      ? members.map((node) => ({
+          name: node.name,
+          isOnline: node.state !== 'absent' && node.status.state !== 'unknown',
+          state: node.status.state,
+        }))
       : [],
     checks: rows.map(({ id, state: result, summary, title }) => ({
       id,

@@ -151,6 +151,7 @@ export const FAULT_IDS = [
   'pmxcfs-hangs',
   'pmxcfs-local',
   'pmxcfs-local-ha',
+  'printed-trouble',
   'pve-directory-missing',
   'pve-service-stopped',
   'pvestatd-hung',

@@ -138,6 +138,8 @@ export interface Quote extends Evidence {
   readonly tool: string;
 }
 
+export const sourceOf = ({ node, tool }: Quote): string => (node === '' ? tool : `${tool} on ${node}`);
+
 /** Something that has happened to a node. `atMs`: milliseconds since 1970, by the clock of the node that has recorded it. */
 export interface PastEvent {
   readonly node: string;
@@ -179,6 +181,8 @@ export interface Finding<Id extends string = FindingId> {
   /** Each workload that it affects. */
   readonly workloads?: readonly WorkloadFate[];
   readonly quote?: Quote;
+  /** The lines of a report or a paste that show it. Their node is empty unless it adds something. */
+  readonly printed?: readonly Quote[];
   /** It warns of these past events. Nothing can fix them, so the administrator acknowledges them. */
   readonly events?: readonly PastEvent[];
   /** The program that runs but does not respond. */

@@ -18,20 +18,36 @@ const COMMANDS = [
   String.raw`hostname|lscpu|pvs|lvs|vgs|z?arcstat|ip [alr]\w*|zfs list.*|ethtool \S+|ceph (?:-s|osd|df|device|config|versions|health).*`,
 ].join('|');
 
+export const CLUSTER_COMMAND =
+  /\b(?:pvecm|pcs|crm\w*|corosync[\w-]*|ha-manager|stonith_admin|cibadmin|pmxcfs|sbd)\b(?![./])/;
+
+/** Notes often have a command without a prompt. A sentence may begin with the same words, so only options and units may follow. */
+const BARE_COMMAND = String.raw`(?:pvecm (?:status|nodes)|(?:pcs|crm)(?: [a-z]+)? status|crm_mon|ha-manager status|corosync-[a-z-]+tool|systemctl status(?: (?:corosync|pacemaker|pve|sbd|pcsd|watchdog)\S*)+|cat /etc/\S*[^\s:])(?: -\S+)*`;
+
 const PROMPTS = [
-  /^(?:\(\S+\) )?\[?[\w.-]{1,64}@([\w.-]{1,253})(?:[: ][^#$%]{0,120}|\])?[#$%] *(.*)$/,
+  // The archives of mailing lists write " at " for "@".
+  /^(?:\(\S+\) )?\[?(?:[\w.-]{1,64}@|root at )([\w.-]{1,253})(?:[: (][^#$%]{0,120}|\])?[#$%] *(.*)$/i,
+  /^\[[\w.-]{1,64}@([\w.-]{1,253}) [^\]]{1,120}\] (.*)$/,
   /^([\w.-]{1,253}):[~/]\S{0,120} ?[#>$](?: +(.*))?$/,
-  new RegExp(String.raw`^(?:([\w.-]{1,253}) ?)?[#$] ?((?:sudo )?(?:${COMMANDS}))$`),
+  new RegExp(String.raw`^(?:([\w.-]{1,253}) ?)?[#$] ?((?:sudo )?(?:${COMMANDS}))$`, 'i'),
+  new RegExp(`^()((?:sudo )?${BARE_COMMAND}):?$`, 'i'),
 ];
 
 function readPrompt(line: string): Prompt | null {
+  if (line === '') return null;
   for (const pattern of PROMPTS) {
-    const [whole, host = null, command = ''] = pattern.exec(line) ?? [];
+    const [whole, name, typed = ''] = pattern.exec(line) ?? [];
     if (whole === undefined) continue;
+    const host = name || null;
+    const command = typed === typed.toUpperCase() ? typed.toLowerCase() : typed;
     // The output of these comes from other hosts.
     const isRemote = /\b(?:ssh|pdsh|pssh|clush|ansible|exec|for)\b/.test(command);
-    const lacksRoot = /^\[?(?!root@)[\w.-]+@[^#$]*\$/.test(line) && !/\bsudo /.test(command);
-    return { host: isRemote || host === 'localhost' ? null : host, command, ...(lacksRoot && { lacksRoot }) };
+    const lacksRoot = /^\[?(?!root@)[\w.-]+@[^#$]*\$/i.test(line) && !/\bsudo /.test(command);
+    return {
+      host: isRemote || host?.toLowerCase() === 'localhost' ? null : host,
+      command,
+      ...(lacksRoot && { lacksRoot }),
+    };
   }
   return null;
 }

@@ -1,9 +1,9 @@
 /** Tells what a text is, by its content. Every drop, paste and file argument passes through here. Pure. */
-import { readUnitStatus } from '../tool-output/unit-status.ts';
 import { CAPTURE_HEADER } from './capture-format.ts';
+import { CLUSTER_UNIT } from './grammars/services.ts';
 import { describeMarkup, toPlainLines } from './plain-text.ts';
-import { PVEREPORT_TITLE } from './prompts.ts';
-import { findToolOutputs, type ToolOutput } from './tool-outputs.ts';
+import { CLUSTER_COMMAND, PVEREPORT_TITLE } from './prompts.ts';
+import { readSections, type ToolOutput } from './tool-outputs.ts';
 
 /** Each completes the sentence "The file is". */
 export const TEXT_KINDS = {
@@ -24,7 +24,7 @@ export type TextKind = keyof typeof TEXT_KINDS;
 export interface RecognizedText {
   /** Null for any other text. That may still be a damaged corosync.conf, or a log without timestamps. */
   readonly kind: TextKind | null;
-  /** It has lines with a timestamp and a program. A post often has them beside status output. */
+  /** It has lines with a timestamp and a program, or only messages. A post often has them beside status output. */
   readonly hasLogLines: boolean;
   /** The first copy of corosync.conf in it. */
   readonly conf: ToolOutput | null;
@@ -33,9 +33,12 @@ export interface RecognizedText {
 /** A copy may have lost the header, and still has the marks of its sections. */
 const CAPTURE = new RegExp(`${CAPTURE_HEADER}\\s\\d{1,6}\\s=[0-9a-f]{16}|=[0-9a-f]{16,32}=\\sbegin\\s[a-z]+/`);
 
-/** Most texts are logs, and have none of these words. */
+/** A report has thousands of files, and most have none of these words. They survive any change of markup, wrapping and letter case. */
 const KEYWORDS =
-  /==== |Quorate:|Total\svotes:|Nodeid\s|(?:LINK|RING|node)\sID\s|not\sinitialize\s|(?:totem|nodelist)\s*\{|Current\sDC:|<(?:cib|crm_mon|pacemaker-result)\s|running\skernel:|hide_secrets|Cluster\sGeneration:|ipcc\\?_send|access\scontrol\slist|quorum\s(?:OK|No)|lrm\s\S+\s\(|service\s(?:vm|ct):|\((?:ocf|stonith|systemd|lsb):|(?:Online|OFFLINE):\s|UNCLEAN|Failed\s(?:Resource\s)?[Aa]ctions|crm\\?_mon|cluster\s(?:is\snot|failed)|\.service\s-\s|cmap\sAPI|Corosync\sconfig/;
+  /==== |quor(?:um|ate)|votes|(?:link|ring|node)\s?id\s|initialize\s|totem|nodelist|corosync|pacemaker|pve|pcs\s|crm|<cib\s|current\sdc|ocf\W|stonith|(?:systemd|lsb|service)\W{1,6}\w|online|offline|unclean|standby|set\W|lrm\s|master\s|returned\s|executed|_\d+\s|ipcc|control\slist|cluster\s|hide_secrets/i;
+
+/** Most of a log says nothing about the kind of its text. */
+const DATED_LINES = /^(?:\w{3} [ \d]\d |\d{4}-\d\d-\d\d[T ])\d\d:\d\d:\d\d.*/gm;
 
 const OTHER_OUTPUTS: readonly (readonly [TextKind, RegExp])[] = [
   ['pacemaker-status', /^<(?:crm_mon|pacemaker-result) /],
@@ -57,25 +60,37 @@ const STATUS_KINDS: readonly ToolOutput['kind'][] = [
   'standalone',
 ];
 
-/** The status of a unit that runs is only a log. */
-const tellsState = ({ kind, text }: ToolOutput): boolean =>
-  STATUS_KINDS.includes(kind) || (kind === 'unit' && readUnitStatus(text).stopped !== null);
+/** The status of a unit that runs is only a log, and any program may print an error. */
+const tellsState = ({ command, kind, troubles }: ToolOutput): boolean =>
+  STATUS_KINDS.includes(kind) ||
+  troubles.some(({ subject = '', topic }) => {
+    if (topic === 'message') return CLUSTER_COMMAND.test(`${command} ${subject}`);
+    return kind === 'unit' ? topic !== 'logged' && CLUSTER_UNIT.test(subject) : topic !== 'storage';
+  });
+
+/** The log reader also knows a failed action or an error by itself. */
+const isOnlyTrouble = ({ kind, text, troubles }: ToolOutput): boolean =>
+  kind === 'message' ||
+  (kind === 'pacemaker' &&
+    text.trim().split('\n').length === troubles.filter(({ topic }) => topic === 'failed').length);
 
 export function recognizeText(text: string): RecognizedText {
   if (CAPTURE.test(text)) return { kind: 'capture', hasLogLines: false, conf: null };
   const hasLogLines = LOG_LINE.test(text);
   const otherwise = hasLogLines ? 'log' : null;
-  if (!KEYWORDS.test(text)) return { kind: otherwise, hasLogLines, conf: null };
-  const lines = toPlainLines(text);
+  const rest = text.replace(DATED_LINES, '');
+  if (!KEYWORDS.test(rest)) return { kind: otherwise, hasLogLines, conf: null };
+  const lines = toPlainLines(rest);
   const has = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line.trimStart()));
   if (has(/^hide_secrets\(\) \{$/)) return { kind: 'script', hasLogLines: false, conf: null };
-  const outputs = findToolOutputs(lines);
+  const outputs = readSections(lines).flatMap((section) => section.outputs);
   const conf = outputs.find(({ kind }) => kind === 'conf') ?? null;
   // Some lines of a pvereport look like those of a log.
   if (has(PVEREPORT_TITLE)) return { kind: 'pvereport', hasLogLines: false, conf };
   const isStatus = outputs.some(tellsState);
   const other = OTHER_OUTPUTS.find(([, pattern]) => has(pattern))?.[0];
-  return { kind: isStatus ? 'status' : (other ?? (conf === null ? otherwise : 'conf')), hasLogLines, conf };
+  if (isStatus) return { kind: 'status', hasLogLines: hasLogLines || outputs.every(isOnlyTrouble), conf };
+  return { kind: other ?? (conf === null ? otherwise : 'conf'), hasLogLines, conf };
 }
 
 /** For the readers that take only a corosync.conf. Completes a sentence that begins with the name of the file; null if it may be one. */

@@ -1,8 +1,8 @@
 /** The layouts of a pvereport, an sos report, a crm report and our support bundle. Pure. */
 import { dedent, toPlainLines } from './plain-text.ts';
-import { PVEREPORT_TITLE, splitAtPrompts, type Section } from './prompts.ts';
+import { PVEREPORT_TITLE, splitAtPrompts } from './prompts.ts';
 import { recognizeText } from './recognize.ts';
-import { readSection, type ToolOutput } from './tool-outputs.ts';
+import { MAX_LINES, readSection, readSections, type ToolOutput } from './tool-outputs.ts';
 
 export interface NamedText {
   /** With forward slashes. A file in an archive has the archive's name in front. */
@@ -45,7 +45,7 @@ export interface Excerpt {
   readonly outputs: readonly ToolOutput[];
   /** Only a report has these. Its `conf` is the whole file, however damaged. */
   readonly parts: Partial<Readonly<Record<Part, string>>>;
-  /** The commands and files whose output has no reader. */
+  /** The commands and files whose output has no reader, and the other lines that were not understood, in quotation marks. */
   readonly unused: readonly string[];
 }
 
@@ -142,7 +142,7 @@ function readReport(report: Report, texts: readonly NamedText[]): Excerpt | [] {
   const outputs = (Object.keys(PART_COMMANDS) as (keyof typeof PART_COMMANDS)[]).flatMap((part) => {
     const [command, ...kinds] = PART_COMMANDS[part];
     const lines = (parts[part] ?? '').split('\n');
-    return readSection({ host: null, command, first: 0, lines }).filter(({ kind }) =>
+    return readSection({ host: null, command, first: 0, lines }).outputs.filter(({ kind }) =>
       kinds.some((own) => own === kind),
     );
   });
@@ -155,47 +155,70 @@ const textOf = (lines: readonly string[]): string =>
     .join('\n')
     .trim();
 
-function readSections(sections: readonly Section[], used: readonly (Section | undefined)[] = []) {
-  const read = sections.map((section) => ({ section, outputs: readSection(section) }));
-  const unused = read.filter(
-    ({ outputs, section }) =>
-      section.command !== '' &&
-      textOf(section.lines) !== '' &&
-      !used.includes(section) &&
-      !outputs.some(({ command }) => command !== ''),
+/** A longer run of unused lines is listed by its first one. */
+const MAX_RUN = 3;
+const MAX_QUOTE = 100;
+
+const quoteLine = (line: string): string => `"${line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line}"`;
+
+/** A command stands for its whole output. */
+function listUnused({ outputs, section: { command }, unused }: ReturnType<typeof readSections>[number]): string[] {
+  if (command !== '' && outputs.length === 0) return unused.length === 0 ? [] : [command];
+  return unused.flatMap((run) =>
+    run.length > MAX_RUN ? `${quoteLine(run[0] ?? '')} and the next ${run.length - 1} lines` : run.map(quoteLine),
   );
-  return { outputs: read.flatMap(({ outputs }) => outputs), unused: unused.map(({ section }) => section.command) };
 }
 
+const listRest = (lines: readonly string[]): string[] =>
+  lines.length > MAX_LINES ? [`everything after line ${MAX_LINES}`] : [];
+
 function readPveReport(name: string, lines: readonly string[]): Excerpt {
-  const sections = splitAtPrompts(lines);
+  const all = readSections(lines);
   const [hostname, conf] = [/^hostname$/, /^cat \/etc\/pve\/corosync\.conf/].map((pattern) =>
-    sections.find(({ command }) => pattern.test(command)),
+    all.find(({ section }) => pattern.test(section.command)),
   );
-  const confText = textOf(conf?.lines ?? []);
-  const parts = { hostname: textOf(hostname?.lines ?? []), ...(confText.includes('{') && { conf: `${confText}\n` }) };
-  const { outputs, unused } = readSections(sections, [hostname, conf]);
+  const confText = textOf(conf?.section.lines ?? []);
+  const parts = {
+    hostname: textOf(hostname?.section.lines ?? []),
+    ...(confText.includes('{') && { conf: `${confText}\n` }),
+  };
   // The other sections may have anything, such as the description of a guest.
-  const own = outputs.filter(({ command, kind }) => kind !== 'conf' && command !== '');
-  return { source: 'pvereport', name, outputs: own, parts, unused };
+  const isOwn = ({ command, kind }: ToolOutput): boolean =>
+    kind !== 'conf' && command !== '' && (kind !== 'message' || /^(?:pvecm|ha-manager) /.test(command));
+  const read = all
+    .filter((other) => other !== hostname && other !== conf)
+    .map((other) => ({ ...other, outputs: other.outputs.filter(isOwn) }));
+  return {
+    source: 'pvereport',
+    name,
+    outputs: read.flatMap(({ outputs }) => outputs),
+    parts,
+    unused: [...listRest(lines), ...read.flatMap(listUnused)],
+  };
+}
+
+function readPost(name: string, lines: readonly string[]): Excerpt {
+  const read = readSections(lines);
+  const outputs = read.flatMap((section) => section.outputs);
+  return {
+    source: 'status output',
+    name,
+    parts: {},
+    outputs,
+    unused: [...listRest(lines), ...read.flatMap(listUnused)],
+  };
 }
 
 function readText({ name, text }: NamedText): Excerpt[] {
   const lines = toPlainLines(text);
-  const readPost = (some: readonly string[]): Excerpt => ({
-    source: 'status output',
-    name,
-    parts: {},
-    ...readSections(splitAtPrompts(some)),
-  });
-  if (recognizeText(text).kind !== 'pvereport') return [readPost(lines)];
+  if (recognizeText(text).kind !== 'pvereport') return [readPost(name, lines)];
   // One file may have the reports of several nodes, and a post before or after them.
   const prompts = splitAtPrompts(lines).flatMap(({ first, host }) => (host === null ? [] : first - 1));
   const titles = lines.flatMap((line, index) => (line.trim() === '==== general system info ====' ? index : []));
   const starts = [...new Set([0, ...prompts, ...titles])].sort((a, b) => a - b);
   return starts.flatMap((start, index) => {
     const own = lines.slice(start, starts[index + 1]);
-    return own.some((line) => PVEREPORT_TITLE.test(line.trim())) ? readPveReport(name, own) : readPost(own);
+    return own.some((line) => PVEREPORT_TITLE.test(line.trim())) ? readPveReport(name, own) : readPost(name, own);
   });
 }
 

@@ -1,17 +1,22 @@
-/** Finds the outputs of the cluster's tools and the copies of its files in a text, between prompts and prose. Pure. */
-import { beginsPacemakerText, findPacemakerEnd, FORMS } from './host-outputs.ts';
-import { findStoppedDaemon } from './known-errors.ts';
+/** Finds the outputs of the cluster's tools and the copies of its files in a text, and the lines that belong to none. Pure. */
+import type { PrintedTrouble } from '../health/observation/printed-trouble.ts';
+import { FORMS } from './file-forms.ts';
+import type { Grammar } from './grammars/grammar.ts';
+import { measureWrapping, type Wrapping } from './match-line.ts';
 import { dedent } from './plain-text.ts';
-import { NO_PROMPT, splitAtPrompts, type Prompt, type Section } from './prompts.ts';
+import { CLUSTER_COMMAND, NO_PROMPT, splitAtPrompts, type Prompt, type Section } from './prompts.ts';
+import { OMISSION, readStatusOutput } from './status-outputs.ts';
+import { findXmlTrouble } from './xml-trouble.ts';
 
 export interface ToolOutput extends Prompt {
   /**
    * `quorum`: corosync-quorumtool, `pvecm status` or `pvecm nodes`. `links`: corosync-cfgtool. `failure`: a line of known-errors.ts.
-   * `pacemaker`: `pcs status` or crm_mon, as text or XML.
+   * `pacemaker`: `pcs status` or crm_mon, as text or XML. `message`: any other error or warning.
    */
-  readonly kind: 'quorum' | 'links' | 'conf' | 'failure' | 'pacemaker' | 'cib' | keyof typeof FORMS;
-  /** As the tool prints it. */
+  readonly kind: Grammar['kind'] | 'conf' | 'cib' | keyof typeof FORMS;
+  /** As the tool prints it. A status output has no bullets, and single spaces. */
   readonly text: string;
+  readonly troubles: readonly PrintedTrouble[];
   /** Counted from 1. */
   readonly firstLine: number;
   readonly lastLine: number;
@@ -19,68 +24,20 @@ export interface ToolOutput extends Prompt {
   readonly isFragment?: true;
 }
 
-const QUORUM_TITLES = ['Cluster', 'Quorum', 'Votequorum', 'Membership'].map((word) => `${word} information`);
-const QUORUM_FIELD =
-  /^(Name|Config Version|Transport|Date|Quorum (?:provider|type)|Nodes|Node ID|Ring ID|Quorate|Expected votes|Highest expected|Total votes|Quorum|Flags):(?:\s|$)/;
-const FIRST_QUORUM_FIELD =
-  /^(?:Quorum (?:provider|type):\s|Quorate:\s+(?:Yes|No)$|(?:Nodes|Expected votes):\s+\d+$|Config Version:\s+\d+$)/;
-const TABLE_HEAD = /^Nodeid\s+Votes\s/;
-const TABLE_ROW = /^(?:0x[0-9a-f]+|\d+)\s+\d+(?:\s+(?:NR|N?A,N?V,N?MW))?(?:\s+\S+)?(?:\s+\((?:local|votes \d+)\))?$/;
-/** These tools print some of the same fields. */
-const QDEVICE_TITLE = /^(?:Qdevice(?:-net)? information|Cluster "[^"]*":)$/;
-
-const FIRST_LINK_LINE = /^(?:Local node ID \d|(?:LINK|RING) ID \d)/;
-const LINK_LINE = /^(?:(?:id|addr|status)\s*= |node(?:id)?:?\s+\d+(?::| reachable)|LINK: \d)/;
+interface Block extends Pick<ToolOutput, 'kind'>, Partial<Pick<ToolOutput, 'troubles'>> {
+  /** Empty if the lines say nothing. */
+  readonly text: string;
+  /** Below a prompt with this command, the output belongs to the host of that prompt. */
+  readonly command: RegExp;
+  readonly last: number;
+  /** The indexes of the lines that were understood; by default all. */
+  readonly used?: readonly number[];
+  readonly isFragment?: boolean;
+}
 
 const SECTION = /^(totem|nodelist|quorum|logging|system|uidgid|resources|nozzle|service|amf|aisexec|qb|event)\s*\{/;
 const CONF_LINE = /^(?:$|#|\}$|[\w.]+\s*\{$|[\w.]+\s*:)/;
-
-const OMISSION = /^[[(<#* -]*(?:\.{2,}|…|snip\w*|truncated)[\])>. -]*$/i;
-
-type Block = Pick<ToolOutput, 'isFragment' | 'kind' | 'text'> & { readonly last: number };
-
-/** A title or a field that comes again begins the next output. */
-function readQuorum(lines: readonly string[], first: number): Block {
-  const kept: string[] = [];
-  const seen = new Set<string>();
-  let last = first;
-  let title = -1;
-  for (let at = first; at < lines.length; at += 1) {
-    const line = lines[at]?.trim() ?? '';
-    // A forum replaces some dashes by long ones, and others leave lines out.
-    if (/^[-–—=]*$|^(?:Secure auth|Unable to get node)/.test(line) || OMISSION.test(line)) continue;
-    const ownTitle = QUORUM_TITLES.indexOf(line);
-    const name = ownTitle >= 0 ? line : TABLE_HEAD.test(line) ? 'table' : QUORUM_FIELD.exec(line)?.[1];
-    const isPart = seen.has('table')
-      ? TABLE_ROW.test(line)
-      : name !== undefined && !seen.has(name) && (ownTitle < 0 || ownTitle > title);
-    if (!isPart) break;
-    seen.add(name ?? '');
-    title = Math.max(title, ownTitle);
-    kept.push(line);
-    last = at;
-  }
-  const text = `${kept.join('\n')}\n`;
-  // People often copy only the votes, whose flags also tell whether there is quorum.
-  const isQuorate = /^Flags:.* Quorate\b/m.test(text);
-  const isTold = !seen.has('Quorate') && (isQuorate || text.includes('Activity blocked'));
-  return { kind: 'quorum', text: isTold ? `Quorate: ${isQuorate ? 'Yes' : 'No'}\n${text}` : text, last };
-}
-
-function readLinks(lines: readonly string[], first: number): Block {
-  const kept: string[] = [];
-  let last = first;
-  for (let at = first; at < lines.length; at += 1) {
-    const line = lines[at]?.trim() ?? '';
-    if (line === '' || OMISSION.test(line) || line === 'status:' || line.startsWith('**SCTP')) continue;
-    if (at > first && line.startsWith('Local node ID')) break;
-    if (FIRST_LINK_LINE.test(line)) kept.push(line);
-    else if (LINK_LINE.test(line)) kept.push(`\t${line}`);
-    else break;
-    last = at;
-  }
-  return { kind: 'links', text: `${kept.join('\n')}\n`, last };
-}
+const XML_START = /^<(cib|crm_mon|pacemaker-result) /;
 
 function readConf(lines: readonly string[], first: number): Block {
   const sections = new Set<string>();
@@ -91,7 +48,7 @@ function readConf(lines: readonly string[], first: number): Block {
     const line = lines[at]?.trim() ?? '';
     const section = SECTION.exec(line)?.[1];
     const isRepeated = (section === 'totem' || section === 'nodelist') && sections.has(section);
-    if (isRepeated || QUORUM_TITLES.includes(line) || FIRST_LINK_LINE.test(line)) break;
+    if (isRepeated || /^\w+ information$|^(?:Local node|LINK|RING) ID \d/.test(line)) break;
     if (line === '' || line.startsWith('#')) continue;
     if (depth === 0 && section === undefined) break;
     if (section !== undefined) sections.add(section);
@@ -102,7 +59,8 @@ function readConf(lines: readonly string[], first: number): Block {
   const text = `${dedent(lines.slice(first, last + 1)).join('\n')}\n`;
   const hasNodes = sections.has('nodelist') || text.includes('bindnetaddr');
   const isWhole = depth === 0 && !isDamaged && hasNodes && sections.has('totem') && sections.has('quorum');
-  return { kind: 'conf', text, last, ...(!isWhole && { isFragment: true }) };
+  const saysAnything = sections.has('totem') || sections.has('nodelist');
+  return { kind: 'conf', text: saysAnything ? text : '', command: /corosync/, last, isFragment: !isWhole };
 }
 
 function readForm(lines: readonly string[], first: number, kind: keyof typeof FORMS): Block {
@@ -110,7 +68,7 @@ function readForm(lines: readonly string[], first: number, kind: keyof typeof FO
   const kept = [lines[first]?.trim() ?? ''];
   let last = first;
   let isFragment = false;
-  for (let at = first + 1; 'rest' in form && at < lines.length; at += 1) {
+  for (let at = first + 1; at < lines.length; at += 1) {
     const line = lines[at]?.trim() ?? '';
     isFragment ||= OMISSION.test(line);
     if (line === '' || OMISSION.test(line)) continue;
@@ -118,106 +76,147 @@ function readForm(lines: readonly string[], first: number, kind: keyof typeof FO
     kept.push(line);
     last = at;
   }
-  return { kind, text: `${kept.join('\n')}\n`, last, ...(isFragment && { isFragment }) };
+  const troubles = kept.flatMap((line) => {
+    if (!('trouble' in form)) return [];
+    const { pattern, ...rest } = form.trouble;
+    const subject = pattern.exec(line)?.[1];
+    return subject === undefined ? [] : { ...rest, subject, line: line.replace(/\s+/g, ' '), nodes: [] };
+  });
+  const text = `${kept.join('\n')}\n`;
+  const saysAnything = kind !== 'interfaces' || /^iface /m.test(text);
+  return { kind, text: saysAnything ? text : '', command: form.command, troubles, last, isFragment };
 }
 
 /** XML without its end tag cannot be read. */
 function readXml(lines: readonly string[], first: number, tag: string): Block {
-  const kind = tag === 'cib' ? 'cib' : 'pacemaker';
+  const own =
+    tag === 'cib' ? ({ kind: 'cib', command: /cib/ } as const) : ({ kind: 'pacemaker', command: /pcs|crm/ } as const);
   for (let last = first; last < lines.length; last += 1) {
     const line = lines[last]?.trim() ?? '';
     if (last > first && XML_START.test(line)) break;
-    if (line.includes(`</${tag}>`))
-      return {
-        kind,
-        text: `${lines
-          .slice(first, last + 1)
-          .join('\n')
-          .trim()}\n`,
-        last,
-      };
+    if (!line.includes(`</${tag}>`)) continue;
+    const text = lines.slice(first, last + 1).join('\n');
+    if (tag === 'cib') return { ...own, text: `${text.trim()}\n`, last };
+    return { ...own, text: text.includes('<summary>') ? `${text.trim()}\n` : '', troubles: findXmlTrouble(text), last };
   }
-  return { kind, text: '', last: first };
+  return { ...own, text: '', last: first };
 }
 
-const XML_START = /^<(cib|crm_mon|pacemaker-result) /;
-const FORM_KINDS = Object.keys(FORMS) as (keyof typeof FORMS)[];
-
 const findForm = (line: string, command: string): keyof typeof FORMS | undefined =>
-  FORM_KINDS.find((kind) => {
+  (Object.keys(FORMS) as (keyof typeof FORMS)[]).find((kind) => {
     const form = FORMS[kind];
     return form.first.test(line) && (!('needsCommand' in form) || form.command.test(command));
   });
 
-function readPacemaker(lines: readonly string[], first: number): Block {
-  const isOther = (line: string): boolean =>
-    QUORUM_TITLES.includes(line) ||
-    [FIRST_LINK_LINE, SECTION, XML_START].some((pattern) => pattern.test(line)) ||
-    findForm(line, '') !== undefined;
-  const last = findPacemakerEnd(lines, first, isOther);
-  return { kind: 'pacemaker', text: `${lines.slice(first, last + 1).join('\n')}\n`, last };
+/** People often copy only the votes, whose flags also tell whether there is quorum. */
+function withQuorumState(text: string): string {
+  const isQuorate = /^Flags:.* Quorate\b/m.test(text);
+  const isTold = !/^Quorate:/m.test(text) && (isQuorate || text.includes('Activity blocked'));
+  return isTold ? `Quorate: ${isQuorate ? 'Yes' : 'No'}\n${text}` : text;
 }
 
-function readBlock({ command, lacksRoot, lines }: Section, at: number, isQDevice: boolean): Block | null {
+/** crm_simulate prints the status that it predicts below these lines. */
+const FORECAST = /^(?:Transition Summary|Revised cluster status):$/i;
+
+/** These commands show a copy of the CIB, and not the cluster. */
+const OF_A_FILE = /\bpcs -f |CIB_(?:file|shadow)=|crm_simulate .*(?:-\w*x|--xml-file)/;
+
+const FAILURE_WORDS = /\b(?:fail(?:ed|ure)|error|unable|cannot|can't|could not|refused|denied|timed out|no quorum)\b/i;
+const OF_A_PERSON = /\b(?:I|my|we|our|you|your)\b|\?$|^(?:[a-z,]+ ){11,}[a-z]+\.$/i;
+
+/** A command of the cluster may word its failure in any way. Only the lines directly below its prompt are taken for its output. */
+function readOwnWords({ command, lines }: Section, at: number): Block | null {
+  const line = lines[at]?.trim().replace(/\s+/g, ' ') ?? '';
+  const isOutput = at < 20 && lines.slice(0, at + 1).every((other) => other !== '' && !OF_A_PERSON.test(other));
+  const tool = /^(?:sudo )?(?:cat|grep|tail|less|journalctl|systemctl|.* (?:config|show|help|--help))\b/.test(command)
+    ? undefined
+    : CLUSTER_COMMAND.exec(command)?.[0];
+  // A comment of corosync.conf may look like a prompt.
+  const isOfConf = /^(?:#|[\w.]+: \S+$)/.test(line);
+  return tool !== undefined && isOutput && !isOfConf && FAILURE_WORDS.test(line)
+    ? { kind: 'message', text: line, command: /./, troubles: [{ topic: 'message', tool, line, nodes: [] }], last: at }
+    : null;
+}
+
+function readBlock(section: Section, at: number, wrapping: Wrapping): Block | null {
+  const { command, lacksRoot, lines } = section;
   const line = lines[at]?.trim() ?? '';
-  if (QUORUM_TITLES.includes(line) || TABLE_HEAD.test(line) || (!isQDevice && FIRST_QUORUM_FIELD.test(line)))
-    return readQuorum(lines, at);
-  if (FIRST_LINK_LINE.test(line)) return readLinks(lines, at);
+  if (line === '') return null;
   if (SECTION.test(line)) return readConf(lines, at);
-  // The tools print the same errors when a running daemon refuses the user.
-  if (findStoppedDaemon(line) !== undefined && !lacksRoot) return { kind: 'failure', text: line, last: at };
   const tag = XML_START.exec(line)?.[1];
   if (tag !== undefined) return readXml(lines, at, tag);
-  if (beginsPacemakerText(line)) return readPacemaker(lines, at);
-  const kind = findForm(line, command);
-  return kind === undefined ? null : readForm(lines, at, kind);
+  const form = findForm(line, command);
+  if (form !== undefined) return readForm(lines, at, form);
+  const isOther = (other: string): boolean =>
+    [SECTION, XML_START, FORECAST].some((pattern) => pattern.test(other)) || findForm(other, '') !== undefined;
+  if (FORECAST.test(line)) {
+    let last = at;
+    while (last + 1 < lines.length && !/Cluster (?:name|Summary):|Stack:|Current /i.test(lines[last + 1] ?? ''))
+      last += 1;
+    return { kind: 'message', text: '', command: /./, last };
+  }
+  const status = readStatusOutput({ lines, wrapping, isOther }, at);
+  if (status === null) return null;
+  const { grammar, text, ...rest } = status;
+  // The tools print the same errors when a running daemon refuses the user.
+  const isMisleading = grammar.kind === 'failure' ? lacksRoot : grammar.kind === 'pacemaker' && OF_A_FILE.test(command);
+  const own = isMisleading ? '' : grammar.kind === 'quorum' ? withQuorumState(text) : text;
+  return { ...rest, kind: grammar.kind, command: grammar.command, text: own };
 }
 
-/** A block without these says nothing. */
-const CONTENTS: Partial<Record<ToolOutput['kind'], RegExp>> = {
-  quorum:
-    /^(?:Total votes:\s+\d|Quorate:\s[^]*^(?:Nodes|Node ID|Expected votes):|(?:Nodes|Node ID):[^]*^Quorate:|Nodeid\s.*\n.)/m,
-  links: /^(?:LINK|RING) ID \d|^Local node ID \d+, transport/m,
-  conf: /^[ \t]*(?:totem|nodelist)\s*\{/m,
-  pacemaker:
-    /Current DC: |(?:Online|OFFLINE): \[|: UNCLEAN|\((?:ocf|stonith|systemd|lsb|service):|<summary>|_\d+ (?:on \S+ '|\(node=)| on \S+ (?:returned '|could not be executed)/,
-  interfaces: /^iface /m,
-};
+export interface ReadSection {
+  readonly outputs: ToolOutput[];
+  /** The runs of lines that were not understood, or give no fact. */
+  readonly unused: string[][];
+}
 
-const COMMANDS: Partial<Record<ToolOutput['kind'], RegExp>> = {
-  quorum: /pvecm|corosync|quorum/,
-  links: /corosync/,
-  conf: /corosync/,
-  failure: /./,
-  pacemaker: /pcs|crm/,
-  cib: /cib/,
-  ...Object.fromEntries(FORM_KINDS.map((kind) => [kind, FORMS[kind].command])),
-};
-
-export function readSection(section: Section): ToolOutput[] {
+export function readSection(section: Section, wrapping = measureWrapping(section.lines)): ReadSection {
   const { command, first, host, lines } = section;
   const outputs: ToolOutput[] = [];
-  let isQDevice = false;
+  const isUsed = lines.map(() => false);
+  const kinds = new Set<ToolOutput['kind']>();
   for (let at = 0; at < lines.length; at += 1) {
-    isQDevice ||= QDEVICE_TITLE.test(lines[at]?.trim() ?? '');
-    const block = readBlock(section, at, isQDevice);
+    const block = readBlock(section, at, wrapping) ?? (kinds.size === 0 ? readOwnWords(section, at) : null);
     if (block === null) continue;
-    const { last, ...output } = block;
-    const { kind, text } = output;
-    const previous = outputs.at(-1);
-    // A tool repeats its error in several lines.
-    const isRepeated =
-      kind === 'failure' && previous?.kind === kind && findStoppedDaemon(previous.text) === findStoppedDaemon(text);
-    if ((CONTENTS[kind] ?? /./).test(text) && !isRepeated) {
+    const { isFragment, kind, last, text, troubles = [], used } = block;
+    if (text !== '') {
       // A second output below one prompt may come from any node. systemctl prints one for each unit.
-      const isFirst = kind === 'unit' || (kind === 'failure' ? !previous : !outputs.some((own) => own.kind === kind));
-      const prompt = isFirst && COMMANDS[kind]?.test(command) === true ? { host, command } : NO_PROMPT;
-      outputs.push({ ...output, ...prompt, firstLine: first + at + 1, lastLine: first + last + 1 });
+      const isFirst =
+        kind === 'unit' || kind === 'message' || (kind === 'failure' ? kinds.size === 0 : !kinds.has(kind));
+      const prompt = isFirst && block.command.test(command) ? { host, command } : NO_PROMPT;
+      const range = { firstLine: first + at + 1, lastLine: first + last + 1 };
+      outputs.push({ kind, text, troubles, ...prompt, ...range, ...(isFragment === true && { isFragment }) });
+      if (kind !== 'message') kinds.add(kind);
+      if (used === undefined) isUsed.fill(true, at, last + 1);
+      for (const index of used ?? []) isUsed[index] = true;
     }
     at = last;
   }
-  return outputs;
+  const unused: string[][] = [];
+  let isInRun = false;
+  for (const [index, line] of lines.entries()) {
+    if (!/[\p{L}\d]/u.test(line)) continue;
+    if (isUsed[index] !== true && !isInRun) unused.push([]);
+    isInRun = isUsed[index] !== true;
+    if (isInRun) unused.at(-1)?.push(line.trim().replace(/\s+/g, ' '));
+  }
+  return { outputs, unused };
 }
 
+/** Notes often have an output as comments below its command. In a file, a comment is one. */
+function withoutCommentSigns(section: Section): Section {
+  const { command, lines } = section;
+  const isOutput =
+    CLUSTER_COMMAND.test(command) && lines[0]?.startsWith('# ') && !lines.some((line) => line.endsWith('{'));
+  return isOutput ? { ...section, lines: lines.map((line) => line.replace(/^# /, '')) } : section;
+}
+
+/** The status of 32 nodes with 1,000 resources is shorter. */
+export const MAX_LINES = 30_000;
+
 /** `lines`: from `toPlainLines`. */
-export const findToolOutputs = (lines: readonly string[]): ToolOutput[] => splitAtPrompts(lines).flatMap(readSection);
+export function readSections(lines: readonly string[]): (ReadSection & { readonly section: Section })[] {
+  const sections = splitAtPrompts(lines.slice(0, MAX_LINES)).map(withoutCommentSigns);
+  const wrapping = measureWrapping(sections.flatMap((section) => section.lines));
+  return sections.map((section) => ({ ...readSection(section, wrapping), section }));
+}

@@ -1,9 +1,6 @@
 /** Reads the text of `ha-manager status` (status in src/PVE/API2/HA/Status.pm). Pure. */
 import type { ProxmoxHa } from './proxmox-ha.ts';
 
-export const HA_LINE =
-  /^(?:quorum (?:OK\b|No quorum on node ')|(?:master|lrm) [\w.-]+ \([a-z]|fencing (?:armed|standby|disarm)|service (?:vm|ct):\d+ \([\w.-]+, [a-z])/;
-
 /** The state of the manager and the requested state behind each word of get_verbose_service_state in src/PVE/HA/Tools.pm. */
 const STATES = new Map<string, readonly [state: string | null, requested: string]>([
   ['starting', ['started', 'started']],
@@ -37,7 +34,7 @@ export interface HaStatusText {
 
 /** `isWhole`: no line was left out. */
 export function readHaStatusText(text: string, isWhole: boolean): HaStatusText {
-  const reports = [...text.matchAll(/^(master|lrm) ([\w.-]+) \(([^,)\n]*)([^)\n]*)/gm)].map(
+  const reports = [...text.matchAll(/^(master|lrm) (\S+) \(([^,)\n]*)([^)\n]*)/gm)].map(
     ([, type, node = '', status = '', rest = '']) => {
       const date = /\w{3} \w{3} +\d+ [\d:]+ \d{4}/.exec(rest)?.[0] ?? null;
       return { type, node, status, date, atMs: Date.parse(`${date} UTC`) || 0 };
@@ -53,7 +50,7 @@ export function readHaStatusText(text: string, isWhole: boolean): HaStatusText {
       ? status === 'active'
       : /^(?:active|idle|\w+_agent_lock)$/.test(status) ||
         (status.endsWith(' mode') && master?.status === 'active' && master.atMs - atMs <= FRESH_MS);
-  const lines = [...text.matchAll(/^service ((?:vm|ct):\d+) \(([\w.-]+), ([a-z_ ]*[a-z])/gm)];
+  const lines = [...text.matchAll(/^service ((?:vm|ct):\d+) \(([^\s,]+), ([a-z_ ]*[a-z])/gm)];
   const services = [...new Map(lines.map((line) => [line[1], line])).values()].map(
     ([, sid = '', node = '', word = '']) => {
       // A disarmed manager prints "ignore" in place of each state.
@@ -62,7 +59,7 @@ export function readHaStatusText(text: string, isWhole: boolean): HaStatusText {
     },
   );
   const [, disarm = null, mode] = /\b(disarm(?:ing|ed)), resource mode: (\w+)/.exec(text) ?? [];
-  const ownName = /^quorum No quorum on node '([\w.-]+)'/m.exec(text)?.[1] ?? null;
+  const ownName = /^quorum No quorum on node '([^']+)'/m.exec(text)?.[1] ?? null;
   // The manager is idle only without any resource.
   const hasAll = master?.status === 'idle' || (isWhole && (services.length > 0 || reports.length === 0));
   return {

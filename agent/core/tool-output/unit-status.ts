@@ -1,12 +1,13 @@
 /** Reads the text of `systemctl status` for one unit. Pure. */
 
-const DAEMONS = { corosync: 'corosync', pacemaker: 'pacemakerd', 'pve-cluster': 'pmxcfs' } as const;
+/** The unit of each process. */
+export const UNITS = { corosync: 'corosync', pmxcfs: 'pve-cluster', pacemakerd: 'pacemaker' } as const;
 
 export function readUnitStatus(text: string) {
-  const name = /([a-z-]+)\.service - /.exec(text)?.[1] ?? '';
+  const name = /([\w@.-]+)\.service - /.exec(text)?.[1] ?? '';
   const state = /^Active: ([a-z]+)/m.exec(text)?.[1] ?? '';
-  const log = [...text.matchAll(/^\S+ [ \d]\d \d\d:\d\d:\d\d (\S+) [^\s:]+: +(.*)/gm)];
-  const daemon = Object.entries(DAEMONS).find(([unit]) => unit === name)?.[1] ?? null;
+  const log = [...text.matchAll(/^\S+ \d\d? \d\d:\d\d:\d\d (\S+) [^\s:]+: +(.*)/gm)];
+  const daemon = (Object.keys(UNITS) as (keyof typeof UNITS)[]).find((own) => UNITS[own] === name) ?? null;
   return {
     name,
     state,

@@ -47,7 +47,7 @@ const label = computed(() =>
         >
       </h3>
       <p>{{ problem.cause }}</p>
-      <ToolQuote v-for="quote in problem.quotes" :key="quote.text" :quote="quote" />
+      <ToolQuote v-for="quote in problem.quotes" :key="`${quote.node} ${quote.text}`" :quote="quote" />
     </div>
     <div v-if="problem.effects.length > 0" data-testid="effects">
       <h3>Effect</h3>

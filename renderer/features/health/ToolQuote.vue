@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import type { Quote } from '../../../agent/core/health/finding.ts';
+import { sourceOf, type Quote } from '../../../agent/core/health/finding.ts';
 
 /** The line in which a tool of the cluster names a cause. */
 const { quote } = defineProps<{ quote: Quote }>();
@@ -7,7 +7,7 @@ const { quote } = defineProps<{ quote: Quote }>();
 
 <template>
   <blockquote class="small-text breaks" data-testid="quote">
-    <span class="faint">{{ quote.tool }} on {{ quote.node }}:</span> <code>{{ quote.text }}</code>
+    <span class="faint">{{ sourceOf(quote) }}:</span> <code>{{ quote.text }}</code>
   </blockquote>
 </template>
 

@@ -12,6 +12,11 @@ const onBond = (fault: FaultId): Unprovoked => ({
 
 export const UNPROVOKED: readonly Unprovoked[] = [
   {
+    fault: 'printed-trouble',
+    reason: 'It occurs only in a report or in pasted text, which has no repair.',
+    source: 'The recorded outputs in test/fixtures/broken-states',
+  },
+  {
     fault: 'ring-faulty',
     reason: NO_COROSYNC_2,
     source: 'Corosync 2.4.6, man/corosync-cfgtool.8 and ring_reenable in exec/totemrrp.c',

@@ -30,6 +30,8 @@ const toNode = (name: string): string => name.replace(/^(?:node |(?:\d+\.){3})(\
 
 /** A more exact finding may take the place of one, so this says only what fails which check. */
 function listClaims({ check, fault, nodes, subjects = nodes }: Finding): string[] {
+  // A rule may take over such a line, which then stays among the quotes.
+  if (fault === 'printed-trouble') return [];
   // Each says that a node is not in the partition with quorum, as well as its outputs can tell.
   if (fault === 'no-quorum' || fault === 'node-absent')
     return nodes.length === 0 ? ['out'] : ['out', ...nodes.map((name) => `out ${toNode(name)}`)];
@@ -43,18 +45,21 @@ for (const [name, texts] of Object.entries(MOMENTS))
       const rest = [...texts];
       const post: string[] = [];
       let before: string[] = [];
+      let quoted: string[] = [];
       while (rest.length > 0) {
         post.splice(chance.below(post.length + 1), 0, ...rest.splice(chance.below(rest.length), 1));
-        const claims = assessText(post.join('')).faults.flatMap(listClaims);
+        const { faults, printed } = assessText(post.join(''));
+        const claims = faults.flatMap(listClaims);
         // The LRM of a node that is out is silent for that reason.
         const covered = [...claims, ...claims.map((claim) => claim.replace(/^out /, 'recovery '))];
         const commands = post.map((text) => /.+/.exec(text)?.[0]);
         assert.deepEqual(
-          before.filter((claim) => !covered.includes(claim)),
+          [...before.filter((claim) => !covered.includes(claim)), ...quoted.filter((line) => !printed.includes(line))],
           [],
           `seed ${seed}: ${before.join()} became ${claims.join()} with\n${commands.join('\n')}`,
         );
         before = claims;
+        quoted = printed;
       }
       assert.equal(before.length === 0, name.startsWith('healthy'), before.join());
     }

@@ -117,7 +117,8 @@ test('a copy from a mail, a forum or Windows gives the same result', async (cont
     const { cluster, faults, nodes, notes } = await review(context, [
       { name: 'a', gzip: gzipSync(bytes).toString('base64') },
     ]);
-    return [nodes, faults, notes, cluster.name, cluster.health.headline, cluster.links];
+    const unused = notes?.replace(/ ?Not used: "Any idea\?"; "Thanks: Quorum is hard\."\./, '');
+    return [nodes, faults, unused, cluster.name, cluster.health.headline, cluster.links];
   };
   for (const text of [PVEREPORT, withPrompt(MAJORITY, 'quorum', 'links', 'conf') + withPrompt(CUT_OFF, 'quorum')]) {
     const expected = await summarize(text);

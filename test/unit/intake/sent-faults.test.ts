@@ -49,11 +49,18 @@ Failed Actions:
 
 test('a status without votes invents none', () => {
   const { headline, nodes, passed } = assessText(OLD_STATUS);
-  assert.deepEqual([nodes, listFaults(OLD_STATUS)], ['n1 online, n2 offline', ['stop-failed', 'node-absent']]);
+  assert.deepEqual(
+    [nodes, listFaults(OLD_STATUS)],
+    ['n1 online, n2 offline', ['stop-failed', 'node-absent', 'printed-trouble']],
+  );
   assert.doesNotMatch(headline, /one more failure|tolerate|forced|vote/);
   assert.deepEqual(passed, []);
   assert.deepEqual(listFaults(OLD_STATUS.slice(OLD_STATUS.indexOf('Failed Actions'))), ['ha-failed']);
-  assert.deepEqual(listFaults(OLD_STATUS.replace('with\n', 'WITHOUT ')), ['no-quorum', 'stop-failed']);
+  assert.deepEqual(listMessages(OLD_STATUS.replace('with\n', 'WITHOUT ')).slice(0, 3), [
+    'There is no quorum on n1.',
+    'Pacemaker lists n2 as offline.',
+    'Pacemaker lists drbd as stopped on n2.',
+  ]);
 });
 
 const HA_STATUS = `quorum OK
@@ -123,10 +130,10 @@ const RECORDED = {
   'pvereport-healthy': [],
   'pvereport-failed-guest': ['guest-failed', 'lrm-dead', 'storage-inactive'],
   'pvereport-no-pmxcfs': ['own-name-loopback', 'no-tree'],
-  'pvereport-cut-off': ['no-quorum', 'storage-inactive'],
-  'post-failed-guest': ['guest-failed', 'lrm-dead'],
+  'pvereport-cut-off': ['no-quorum', 'printed-trouble', 'storage-inactive'],
+  'post-failed-guest': ['guest-failed', 'lrm-dead', 'printed-trouble'],
   'post-no-pmxcfs': ['no-tree'],
-  'post-cut-off': ['link-down', 'link-down', 'no-quorum'],
+  'post-cut-off': ['link-down', 'link-down', 'no-quorum', 'printed-trouble', 'printed-trouble', 'printed-trouble'],
 };
 
 test('the reports and posts of the real programs have the faults that were made, and pass no check', () => {

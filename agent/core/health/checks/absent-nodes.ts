@@ -55,14 +55,14 @@ function describeState(group: readonly NodeFacts[], { reporter }: Facts['cluster
   return `${subject} ${NODE_STATES[state].phrase}${group.every(isPlanned) ? ', and out of the cluster' : ''}.`;
 }
 
-function describeReasons(group: readonly NodeFacts[], { nodes }: Facts): string {
+function describeReasons(group: readonly NodeFacts[], { cluster, nodes }: Facts): string {
   const reasons = new Set(group.flatMap(({ status }) => status.why ?? []));
   const assessed = nodes.filter(({ nodeId }) => group.some((node) => node.nodeId === nodeId));
   // The sentence about a lost connection names no node, so all nodes of the group can share it.
   const isShared = reasons.size === 1 && assessed.every(({ entry }) => entry?.lostAtMs !== undefined);
   if (group.length === 1 || isShared) return [...reasons].join(' ');
   if (reasons.size === 1 && group.every(({ hasReported, status }) => hasReported && status.state === 'cut-off'))
-    return 'SSH works, but the other nodes cannot reach them.';
+    return `${cluster.isPartial ? 'Corosync is running there' : 'SSH works'}, but the other nodes cannot reach them.`;
   const told = group.flatMap(({ isOn, name, status: { why } }) => (isOn && why ? `${name}: ${why}` : []));
   return told.length > MAX_REASONS ? '' : told.join(' ');
 }

@@ -21,6 +21,8 @@ import { probeConfiguration } from './configuration.ts';
 import { deferAdvice } from './defer-advice.ts';
 import { withEvidenceAges } from './evidence-age.ts';
 import { joinAbsences } from './absent-nodes.ts';
+import { keepShownFindings, leaveChecksOpen } from './partial-claims.ts';
+import { withPrintedTrouble } from './printed-trouble.ts';
 import { probeQuorum } from './quorum.ts';
 import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './answers.ts';
 
@@ -52,14 +54,16 @@ export function runChecks(facts: Facts): CheckedCluster {
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
-  const unplanned = excusePlannedFaults([...found, ...ofNodes], facts.cluster);
-  const explained = addFencingStories(joinAbsences(nestEffects(unplanned), facts), facts).map((cause) =>
-    deferAdvice(markAverting(cause, facts), facts.cluster.contest),
+  const { contest, isPartial = false } = facts.cluster;
+  const all = isPartial ? keepShownFindings([...found, ...ofNodes]) : excusePlannedFaults([...found, ...ofNodes], facts.cluster);
+  const causes = addFencingStories(joinAbsences(nestEffects(all), facts), facts).map((cause) =>
+    deferAdvice(markAverting(cause, facts), contest),
   );
+  const explained = isPartial ? withPrintedTrouble(causes, facts) : causes;
   const isListed = (candidate: Finding): boolean =>
     !candidate.isFromNode && (!isInHeadline(candidate) || candidate.effects !== undefined);
   return {
-    checks: buildChecks(withEvidenceAges(answers, facts), explained),
+    checks: buildChecks(isPartial ? leaveChecksOpen(answers) : withEvidenceAges(answers, facts), explained),
     findings: worstFirst(explained.filter(isListed)),
     allFindings: explained,
   };

@@ -79,6 +79,8 @@ function rateLrm(
 ) {
   if (own !== null && isBooting(own)) return null;
   if (own !== null && valueOf(own.proxmoxHa)?.runsLrm === false && hasSystemd(own)) return 'stopped';
+  // A paste may have the unit of a node, and the status of HA only from another one.
+  if (own?.partial && /^(?:inactive|failed)$/.test(valueOf(own.units)?.['pve-ha-lrm']?.state ?? '')) return 'stopped';
   if (valueOf(source.proxmoxHa)?.lrms[name]?.isOverdue) return 'silent';
   if (own?.pmxcfsView?.state === 'known' && measureSilence(own).lrm !== null)
     return hasSilentLrm(own) ? 'silent' : null;

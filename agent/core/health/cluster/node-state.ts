@@ -105,6 +105,8 @@ function explainAbsence(node: AssessedNode, scene: Scene<Reporter>): Absence {
     return { state: 'unknown', why: why ?? 'No connected node can tell whether it is online.' };
   const state =
     entry?.contact !== 'connected' && entry?.responds !== true && isFenced(node, scene) ? 'fenced' : 'offline';
+  // Pacemaker also calls a node offline on which only Pacemaker is stopped.
+  if (primary.observation.partial !== undefined) return { state };
   return { state, why: why ?? (left === undefined ? 'The other nodes cannot reach it.' : toSentence(left.reason)) };
 }
 
@@ -123,7 +125,8 @@ function explainFromNode(node: AssessedNode, { observation, status: { port, stat
       return { state: 'offline', why: told ?? 'It is waiting for the new corosync.conf.' };
     case 'forming':
     case 'operational': {
-      const unheard = `SSH works, but the other nodes cannot reach it${port === undefined ? '' : ` on UDP port ${port}`}.`;
+      const alive = observation.partial === undefined ? 'SSH works' : 'Corosync is running there';
+      const unheard = `${alive}, but the other nodes cannot reach it${port === undefined ? '' : ` on UDP port ${port}`}.`;
       return { state: node.faults[0]?.part === 'engine' ? 'offline' : 'cut-off', why: told ?? unheard };
     }
   }

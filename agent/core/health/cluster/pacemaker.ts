@@ -132,7 +132,8 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     findSignOfLife(node) {
       const { host, nodeId = 0, stray } = findNode(node) ?? {};
       if (partitions.some(({ nodeIds }) => nodeIds.includes(nodeId))) return `${node} is still running Corosync.`;
-      return (host ?? stray)?.isLive === true ? `${node} is still running: it responds over SSH.` : null;
+      const sign = facts.cluster.isPartial ? 'the files have output from it' : 'it responds over SSH';
+      return (host ?? stray)?.isLive === true ? `${node} is still running: ${sign}.` : null;
     },
   };
 }

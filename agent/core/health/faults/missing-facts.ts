@@ -7,12 +7,13 @@ import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { listGaps, runsDaemon, hasAgent } from '../observation/host-state.ts';
 import { namesOf, isProxmoxCluster, isAgentCluster } from '../cluster/hosts.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
-import { describeUnknownHealth, describeUnknownQuorum } from './partial-capture.ts';
+import { describeUnknownHealth, describeUnknownQuorum, PRINTED_TROUBLE } from './partial-capture.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 
 /** The nodes that nobody sees may well have quorum among themselves. */
 export function isQuorumUnknown({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): boolean {
-  if (cluster.lacksVotes) return !cluster.quorum.quorate;
+  const haveAllTold = nodes.length > 1 && nodes.every(({ host, role }) => host !== undefined && role !== 'unknown');
+  if (cluster.lacksVotes) return !cluster.quorum.quorate && !haveAllTold;
   const countVotes = (some: Facts['nodes']): number => some.reduce((sum, { votes }) => sum + votes, 0);
   const unknown = nodes.filter(({ role }) => role === 'unknown');
   const unnamed = cluster.quorum.quorate ? 0 : (cluster.unnamedVotes ?? 0);
@@ -109,6 +110,7 @@ const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice'
 
 export const MISSING_FACT_FAULTS: readonly Fault[] = [
   NO_CONTACT,
+  PRINTED_TROUBLE,
   {
     ...MISSING,
     id: 'state-unknown',

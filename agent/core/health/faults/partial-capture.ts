@@ -2,7 +2,20 @@
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
-import type { Occurrence } from './fault.ts';
+import type { Fault, Occurrence } from './fault.ts';
+
+/** checks/printed-trouble.ts gives each finding the check of its lines. */
+export const PRINTED_TROUBLE: Fault = {
+  id: 'printed-trouble',
+  check: 'workloads',
+  needs: [],
+  severity: 'warning',
+  impact: 'redundancy',
+  isLasting: true,
+  isSafeInContest: true,
+  explanation: 'A tool has marked a line of a report or of pasted text as trouble, and no other finding covers it.',
+  fixSummary: 'Read the quoted lines, and follow the advice in the finding. A capture of all nodes tells more.',
+};
 
 const ADD_STATUS =
   'Add the output of "corosync-quorumtool -s" or "pvecm status" from each node, or run the capture script there.';

@@ -1,5 +1,6 @@
 /** The facts that only a partial capture has: one that was made from a report or from pasted status output. */
 import type { NetworkEvidence } from '../link-causes/evidence.ts';
+import type { PrintedTrouble } from './printed-trouble.ts';
 import type { StorageStatus } from './proxmox-status.ts';
 
 /** A node whose id the files lack gets one from here on. Corosync derives no such id from an address, because 240.0.0.0/4 is reserved. */
@@ -19,6 +20,8 @@ export interface PartialFacts {
   }[];
   /** By the name of the process, where an output shows whether it runs. `sign` quotes the error of a tool. */
   readonly daemons: Readonly<Record<string, { readonly runs: boolean; readonly sign?: string }>>;
+  /** Those of all outputs of the cluster, so each of its hosts has the same. */
+  readonly troubles: readonly PrintedTrouble[];
   /** The engine lists the nodes with these ids as members, but the files do not show whether they are. */
   readonly unsure: readonly number[];
   /** Pacemaker or HA calls these nodes offline, and the files do not say which ids they have. */

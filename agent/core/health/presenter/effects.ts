@@ -135,6 +135,8 @@ function describeOutage({ workloads = [] }: Finding, { health }: ShownCluster): 
 /** Says what the finding does to the cluster. Returns null for a finding that is only advice. */
 export function describeHarm(found: Finding, cluster: ShownCluster): string | null {
   const { check = 'quorum', fault, impact, nodes, resets = [], subjects = [] } = found;
+  // No rule knows what these lines mean for this cluster.
+  if (fault === 'printed-trouble') return null;
   if (fault === 'state-unknown') return 'The app cannot tell whether the cluster has quorum, or what is running.';
   if (fault === 'unit-enabled-at-boot' && impact !== 'advice')
     return `${listNames(subjects)} may run twice after a reboot, which can corrupt data.`;

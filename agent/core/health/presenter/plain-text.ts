@@ -1,7 +1,7 @@
 /** Formats the problems of a cluster as plain text, for a terminal or the support bundle. Pure. */
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
-import type { Finding, Remedy } from '../finding.ts';
+import { sourceOf, type Finding, type Remedy } from '../finding.ts';
 import { listCheckRows } from './check-rows.ts';
 import { distinct } from './names.ts';
 import { listProblems, type Problem } from './problems.ts';
@@ -41,7 +41,7 @@ function withoutRepeats(remedy: Remedy, isNew: (text: string) => boolean): Remed
 
 const formatCause = ({ cause, isFailure, quotes }: Problem): string[] => [
   `${isFailure ? 'Cause' : 'Warning'}: ${cause}`,
-  ...quotes.map(({ node, text, tool }) => `${tool} on ${node}: ${text}`),
+  ...quotes.map((quote) => `${sourceOf(quote)}: ${quote.text}`),
 ];
 
 /**

@@ -61,6 +61,18 @@ function listEffects(finding: Finding, worst: Finding, absent: readonly string[]
   ]);
 }
 
+/** A printed line already has the words that a rule quotes from it. */
+function listQuotes(findings: readonly Finding[]): Quote[] {
+  const lines = findings.flatMap(({ printed = [] }) => printed);
+  const words = findings.flatMap(({ quote }) =>
+    quote && !lines.some(({ text }) => text.includes(quote.text)) ? quote : [],
+  );
+  return [
+    ...new Map(words.map((quote) => [quote.text, quote])).values(),
+    ...new Map(lines.map((quote) => [`${quote.node} ${quote.text}`, quote])).values(),
+  ];
+}
+
 function toProblem(finding: Finding, cluster: ShownCluster): Problem {
   const { facts, guests = [], health } = cluster;
   const findings = listByHarm(finding);
@@ -86,7 +98,7 @@ function toProblem(finding: Finding, cluster: ShownCluster): Problem {
     brief: nameGuests(isOfAbsent ? describeNodes(absent).join(' ') : (finding.cause ?? finding.lead), guests),
     cause: nameGuests((isOfAbsent ? absences : [finding]).flatMap(listCauseSentences).join(' '), guests),
     ...(times.length > 0 && { sinceMs: Math.min(...times) }),
-    quotes: [...new Map(withEffects(finding).flatMap(({ quote }) => (quote ? [[quote.text, quote]] : []))).values()],
+    quotes: listQuotes(withEffects(finding)),
     effects: listEffects(finding, worst, names, cluster).map((effect) => nameGuests(effect, guests)),
     nodes: distinct([
       ...findings.flatMap(({ nodes }) => nodes),

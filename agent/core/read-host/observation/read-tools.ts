@@ -143,7 +143,7 @@ export function readCfgTool(output: string, nodeIds: readonly number[] = []): To
       isRing = head[1] === 'RING';
     }
     reachable = Number(/^\s*nodeid: (\d+) reachable/.exec(line)?.[1] ?? reachable);
-    const [, number, own = '', address = '', flags = ''] = /^\s+LINK: (\d+) \w* ?\((\S+)->(\S+)\)(.*)/.exec(line) ?? [];
+    const [, number, own = '', address = '', flags = ''] = /^\s*LINK: (\d+) \w* ?\((\S+)->(\S+)\)(.*)/.exec(line) ?? [];
     if (number !== undefined && reachable > 0) {
       const path = open(Number(number));
       path.address = own;
@@ -152,13 +152,13 @@ export function readCfgTool(output: string, nodeIds: readonly number[] = []): To
       path.peers.push({ nodeId: reachable, connected: flags.includes(' connected'), address });
     }
     if (link === undefined) continue;
-    link.address = /^\s+(?:id|addr)\s*= (\S+)/.exec(line)?.[1] ?? link.address;
-    const status = /^\s+status\s*= (.*)$/.exec(line)?.[1];
+    link.address = /^\s*(?:id|addr)\s*= (\S+)/.exec(line)?.[1] ?? link.address;
+    const status = /^\s*status\s*= (.*)$/.exec(line)?.[1];
     // 2.x: "ring 0 active with no faults"; anything else is one ("Marking ringid 1 interface ... FAULTY"). 3.x says "OK" for udpu.
     if (status !== undefined && (isRing ? !/no faults/.test(status) : status.includes('FAULTY'))) link.fault = status;
     if (status !== undefined && /^[\dn?d]+$/.test(status))
       link.peers.push(...readBriefStatus(status, nodeIds, localNode));
-    const [, peer, state = ''] = /^\s+nodeid:?\s+(\d+):\s*(.*)$/.exec(line) ?? [];
+    const [, peer, state = ''] = /^\s*nodeid:?\s+(\d+):\s*(.*)$/.exec(line) ?? [];
     // 3.1 says "connected", 3.0 "link enabled:1 link connected:1".
     if (peer !== undefined && !state.includes('localhost'))
       link.peers.push({ nodeId: Number(peer), connected: /connected:1|^connected/.test(state) });

@@ -11,7 +11,8 @@ export const findStopped = ({ kind, text }: ToolOutput): Daemon | null =>
 export function listRunning({ kind, text }: ToolOutput): Daemon[] {
   if (kind === 'quorum') return /^(?:Config Version|Node ID:\s+0x)/m.test(text) ? ['corosync', 'pmxcfs'] : ['corosync'];
   if (kind === 'links') return ['corosync'];
-  if (kind === 'pacemaker') return ['corosync', 'pacemakerd'];
+  // crm_mon prints the state of Pacemaker's daemons even if they do not answer.
+  if (kind === 'pacemaker') return /Current DC|Online|\(\w+:|^</.test(text) ? ['corosync', 'pacemakerd'] : [];
   if (kind === 'ha' || kind === 'guests' || kind === 'storages' || kind === 'standalone') return ['pmxcfs'];
   const { daemon = null, state } = kind === 'unit' ? readUnitStatus(text) : {};
   return daemon !== null && state === 'active' ? [daemon] : [];

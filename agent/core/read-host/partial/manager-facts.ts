@@ -1,6 +1,5 @@
 /** Makes the facts about HA, guests and storages from the text that their tools print. A capture reads files and XML instead. Pure. */
 import { readStorages } from '../../guests/conf/storage-conf.ts';
-import { absent, known, NOT_COLLECTED, unreadable, type Observation } from '../../health/observation/observation.ts';
 import type { PartialFacts } from '../../health/observation/partial-facts.ts';
 import type { StorageStatus } from '../../health/observation/proxmox-status.ts';
 import { readUnitStatus } from '../../tool-output/unit-status.ts';
@@ -9,8 +8,9 @@ import { findStopped } from './host-timeline.ts';
 import type { PlacedHost } from './memberships.ts';
 import { lastTextOf, outputsOf } from './report-answers.ts';
 import { findNode, type Node, type ReadHost } from './sent-nodes.ts';
+import { notShown, shown, shownAbsent, type ShownObservation } from './shown-facts.ts';
 
-type Facts = Partial<Pick<Observation, 'cib' | 'guests' | 'pacemaker' | 'pmxcfs' | 'proxmoxHa' | 'standby'>>;
+type Facts = Partial<Pick<ShownObservation, 'guests' | 'pacemaker' | 'pmxcfs' | 'proxmoxHa' | 'standby'>>;
 
 const toStandby = (nodes: readonly Node[], names: readonly string[]) =>
   names.flatMap((name) => findNode(nodes, { name }) ?? []).map(({ nodeId }) => ({ nodeId, sinceMs: null, by: null }));
@@ -37,8 +37,9 @@ export function readProxmoxFacts(
   all: readonly ReadHost[],
   nowMs: number,
 ): Facts {
-  const { ha, isProxy, stopped } = host;
-  const unknown = unreadable(NOT_COLLECTED, nowMs);
+  const { ha, isProxy } = host;
+  const noTree = listDaemons(host)['pmxcfs']?.sign;
+  const unknown = notShown(nowMs);
   const running = isProxy ? null : listGuests(host, name, all);
   const lrm = outputsOf(host, 'unit')
     .map(({ text }) => readUnitStatus(text))
@@ -50,21 +51,23 @@ export function readProxmoxFacts(
     isArmPending: false,
   };
   return {
-    pacemaker: absent(nowMs),
-    ...(stopped.includes('pmxcfs') && { pmxcfs: absent(nowMs) }),
-    proxmoxHa: ha === null ? unknown : known({ ...own, ...ha.ha }, nowMs),
-    standby: ha === null ? unknown : known(toStandby(nodes, ha.ha.manager.maintained ?? []), nowMs),
-    guests: running === null ? unknown : known({ running, leaving: [] }, nowMs),
+    pacemaker: shownAbsent('The outputs are those of Proxmox VE, which has its own HA manager.', nowMs),
+    ...(noTree !== undefined && { pmxcfs: shownAbsent(noTree, nowMs) }),
+    proxmoxHa: ha === null ? unknown : shown({ ...own, ...ha.ha }, nowMs),
+    standby: ha === null ? unknown : shown(toStandby(nodes, ha.ha.manager.maintained ?? []), nowMs),
+    guests: running === null ? unknown : shown({ running, leaving: [] }, nowMs),
   };
 }
 
-/** pcs prints these only if fencing is enabled, and neither a device nor sbd can do it. Newer releases quote crm_verify. */
-const NO_DEVICES =
-  /no stonith devices and stonith-enabled is not false|start-up disabled since no (?:stonith|fencing) resources/i;
-
-export function readPacemakerFacts(host: PlacedHost, read: Observation, nodes: readonly Node[], nowMs: number): Facts {
-  if (host.pacemaker === null) return host.stopped.includes('pacemakerd') ? { pacemaker: absent(nowMs) } : {};
-  const { output, ...status } = host.pacemaker;
+export function readPacemakerFacts(
+  host: PlacedHost,
+  read: ShownObservation,
+  nodes: readonly Node[],
+  nowMs: number,
+): Facts {
+  const sign = listDaemons(host)['pacemakerd']?.sign;
+  if (host.pacemaker === null) return sign === undefined ? {} : { pacemaker: shownAbsent(sign, nowMs) };
+  const { output: _output, ...status } = host.pacemaker;
   const withIds = status.nodes.map((node) => ({
     ...node,
     nodeId: node.nodeId === null ? null : (findNode(nodes, node)?.nodeId ?? node.nodeId),
@@ -73,21 +76,14 @@ export function readPacemakerFacts(host: PlacedHost, read: Observation, nodes: r
     nodes,
     status.nodes.flatMap(({ name, state }) => (state === 'standby' ? name : [])),
   );
-  const options = {
-    maintenanceMode: '',
-    isFencingEnabled: true,
-    fencing: { properties: {}, devices: [], hasDlm: false },
-  };
-  const cib = { hasResources: status.resources.length > 0, draftedConf: null, options, fenceDevices: [] };
   return {
-    pacemaker: known({ ...status, nodes: withIds }, nowMs),
+    pacemaker: shown({ ...status, nodes: withIds }, nowMs),
     ...(read.standby.state !== 'known' && {
-      standby: known(
+      standby: shown(
         standby.map((own) => ({ ...own, isForeign: true })),
         nowMs,
       ),
     }),
-    ...(read.cib.state !== 'known' && NO_DEVICES.test(output.text) && { cib: known(cib, nowMs) }),
   };
 }
 
@@ -111,7 +107,7 @@ export function listDaemons(host: ReadHost): PartialFacts['daemons'] {
     const sign =
       kind === 'unit'
         ? `"systemctl status" prints: ${/^Active: .*/m.exec(text)?.[0]}`
-        : `${command === '' ? 'A command' : `"${command}"`} prints: ${text}`;
+        : `${command === '' ? 'A command' : `"${command}"`} prints: ${text.split('\n')[0]}`;
     const daemon = findStopped(output);
     return daemon === null ? [] : [[daemon, { runs: false, sign }] as const];
   });

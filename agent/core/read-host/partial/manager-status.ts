@@ -18,29 +18,36 @@ interface Roster {
   readonly date: string | null;
 }
 
+type SentStatus = PacemakerStatus & { readonly output: ToolOutput };
+
 export interface ManagerStatus {
-  readonly pacemaker: (PacemakerStatus & { readonly output: ToolOutput }) | null;
+  readonly pacemaker: SentStatus | null;
+  /** The outputs of these tools that show an earlier state. */
+  readonly replaced: readonly ToolOutput[];
   readonly ha: HaStatusText | null;
   readonly roster: Roster | null;
 }
 
-function readPacemaker(output: ToolOutput): NonNullable<ManagerStatus['pacemaker']> | [] {
+function readPacemaker(output: ToolOutput): SentStatus | [] {
   const { text } = output;
+  // A warning or a list of daemons alone is no status.
+  if (!/^<|Current DC|Node:? |(?:Online|OFFLINE): ?\[|\(\w+:|Set: | on \S+ (?:'|returned|could not)|\(node=/.test(text))
+    return [];
   try {
     // Before Corosync 2, the id of a node is its name or a UUID.
     const xml = text.replace(/(<node name="[^"]*" id=")\d*[^"\d][^"]*("[^>]* type="member")/g, `$1${STAND_IN_ID}$2`);
     if (text.startsWith('<')) return { ...readPacemakerStatus(xml), output };
     const status = readPacemakerStatus(statusTextToXml(text, STAND_IN_ID));
-    return { ...status, ...(!text.includes('Migration Summary') && { lacksFailCounts: true }), output };
+    return { ...status, ...(!/Migration Summary/i.test(text) && { lacksFailCounts: true }), output };
   } catch {
     return [];
   }
 }
 
-/** People run several commands for one state, and some print less than others. */
-function chooseStatus(all: readonly NonNullable<ManagerStatus['pacemaker']>[]): ManagerStatus['pacemaker'] {
+/** People run several commands for one state, and some print less than others. The fullest one comes last. */
+export function listLastState(all: readonly SentStatus[]): SentStatus[] {
   const last = all.at(-1);
-  if (last === undefined) return null;
+  if (last === undefined) return [];
   const isFull = /^<|Full list of resources/im.test(last.output.text);
   const describe = ({ failedActions = [], nodes, resources }: PacemakerStatus): string[] => [
     ...nodes.flatMap(({ name, nodeId, state }) => (nodeId === null ? [] : `${name} ${state}`)),
@@ -59,19 +66,14 @@ function chooseStatus(all: readonly NonNullable<ManagerStatus['pacemaker']>[]): 
   };
   const rate = (status: typeof last): number =>
     4 * describe(status).length + 2 * Number(status.output.text.startsWith('<')) + Number(!status.lacksFailCounts);
-  return (
-    all
-      .filter(isSameState)
-      .sort((a, b) => rate(a) - rate(b))
-      .at(-1) ?? last
-  );
+  return all.filter(isSameState).sort((a, b) => rate(a) - rate(b));
 }
 
-function listPacemakerNodes(status: NonNullable<ManagerStatus['pacemaker']>): Roster {
+function listPacemakerNodes(status: SentStatus): Roster {
   const { dc, isQuorate, output } = status;
   // A member is unclean too if one of its resources has failed to stop.
   const online = [
-    ...output.text.matchAll(/Node ([\w.-]+)(?: \(\S+\))?: UNCLEAN \(online\)|<node name="([^"]*)"[^>]* online="true"/g),
+    ...output.text.matchAll(/Node:? (\S+)(?: \(\S+\))?: UNCLEAN \(online\)|<node name="([^"]*)"[^>]* online="true"/g),
   ].map(([, inText, inXml]) => inText ?? inXml);
   const nodes = status.nodes.flatMap(({ name, nodeId, state }) => {
     const isMember = dc === null ? null : state === 'unclean' ? online.includes(name) : state !== 'offline';
@@ -123,9 +125,9 @@ function listCibNodes(cib: string, members: string | undefined): Roster {
 
 /** `members`: the file members.txt of a crm report. */
 export function readManagerStatus(outputs: readonly ToolOutput[], members?: string): ManagerStatus {
-  const pacemaker = chooseStatus(
-    outputs.flatMap((output) => (output.kind === 'pacemaker' ? readPacemaker(output) : [])),
-  );
+  const statuses = outputs.flatMap((output) => (output.kind === 'pacemaker' ? readPacemaker(output) : []));
+  const current = listLastState(statuses);
+  const pacemaker = current.at(-1) ?? null;
   const all = outputs.filter(({ kind }) => kind === 'ha');
   // A later excerpt, as from grep, corrects the last output that has its first line.
   const texts = all.slice(
@@ -143,5 +145,9 @@ export function readManagerStatus(outputs: readonly ToolOutput[], members?: stri
     ha ? listHaNodes(ha) : [],
     cib ? listCibNodes(cib.text, members) : [],
   ].flat();
-  return { pacemaker, ha, roster: rosters.find(({ isQuorate }) => isQuorate !== null) ?? rosters[0] ?? null };
+  const replaced = [
+    ...statuses.flatMap((status) => (current.includes(status) ? [] : status.output)),
+    ...all.filter((output) => !texts.includes(output)),
+  ];
+  return { pacemaker, ha, replaced, roster: rosters.find(({ isQuorate }) => isQuorate !== null) ?? rosters[0] ?? null };
 }

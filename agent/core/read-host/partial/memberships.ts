@@ -94,13 +94,15 @@ function readNamed(
   return { tool, unsure, basis: isDerived ? 'derived' : isQuorate === null ? 'assumed' : 'uncounted' };
 }
 
-/** People copy the outputs of their nodes one after the other, within minutes. Pacemaker's are often from a failover test. */
-const SAME_TIME_MS = { counted: 30 * 60_000, named: 2 * 60_000 };
+/** People copy the outputs of their nodes one after the other, within minutes. */
+const SAME_TIME_MS = 30 * 60_000;
+/** Two outputs of Pacemaker that have quorum without each other are often the steps of a failover test. */
+const SPLIT_BRAIN_MS = 2 * 60_000;
 
 export const dateOf = ({ quorumText, roster }: ReadHost): string | null =>
   fieldOf(quorumText, 'Date') ?? roster?.date ?? null;
 
-const timeOf = (host: ReadHost): number => Date.parse(`${dateOf(host) ?? '?'} UTC`);
+export const timeOf = (host: ReadHost): number => Date.parse(`${dateOf(host) ?? '?'} UTC`);
 const listSure = ({ tool, unsure }: Membership): number[] =>
   tool.members.flatMap(({ nodeId }) => (unsure.includes(nodeId) ? [] : nodeId)).sort((a, b) => a - b);
 
@@ -133,7 +135,8 @@ export function findMemberships(
     bestFirst.some(
       (other) =>
         (other.own.basis === 'counted') === (own.basis === 'counted') &&
-        timeOf(other.host) - timeOf(host) > SAME_TIME_MS[own.basis === 'counted' ? 'counted' : 'named'],
+        timeOf(other.host) - timeOf(host) >
+          (own.basis !== 'counted' && own.tool.quorate && other.own.tool.quorate ? SPLIT_BRAIN_MS : SAME_TIME_MS),
     );
   const chosen: Membership[] = [];
   for (const { own } of bestFirst.filter((found) => !isOld(found))) {

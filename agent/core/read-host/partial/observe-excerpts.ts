@@ -2,21 +2,24 @@
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { isExample } from '../../health/observation/configured-cluster.ts';
-import type { Observation } from '../../health/observation/observation.ts';
 import { isStandInId, STAND_IN_ID } from '../../health/observation/partial-facts.ts';
+import type { PrintedTrouble } from '../../health/observation/printed-trouble.ts';
 import type { Excerpt } from '../../intake/reports.ts';
 import type { ToolOutput } from '../../intake/tool-outputs.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { dateOf, findMemberships, type PlacedHost } from './memberships.ts';
+import { listLastState } from './manager-status.ts';
+import { dateOf, findMemberships, timeOf, type Memberships, type PlacedHost } from './memberships.ts';
 import { observeHost, type Cluster } from './observe-host.ts';
 import { findDevices, outputsOf } from './report-answers.ts';
 import { isOfCluster, listSentHosts, type SentConf } from './sent-hosts.ts';
 import { findLocalId, findNode, groupByCluster, listNodes, readConf, readHost, withNamedNodes } from './sent-nodes.ts';
 import { UNNAMED_NODE, type ReadHost } from './sent-nodes.ts';
+import { listSentTrouble, listUnplacedTrouble } from './sent-trouble.ts';
+import type { ShownObservation } from './shown-facts.ts';
 
 interface PartialHost {
   readonly name: string;
-  readonly observation: Observation;
+  readonly observation: ShownObservation;
   /** The text for the editor. It may be a fragment, or a copy whose node is unknown. */
   readonly conf: string | null;
 }
@@ -59,10 +62,15 @@ function describeCluster(hosts: readonly ReadHost[], free: readonly SentConf[], 
 }
 
 const tellsState = ({ outputs, quorumText, roster, stopped }: ReadHost): boolean =>
-  (quorumText !== '' || roster !== null || stopped.length > 0) && !outputs.some(({ kind }) => kind === 'standalone');
+  (quorumText !== '' || roster !== null || stopped.length > 0 || outputs.some(({ troubles }) => troubles.length > 0)) &&
+  !outputs.some(({ kind }) => kind === 'standalone');
+
+/** Without the file, a single node on a loopback address may as well have a wrong line in /etc/hosts. */
+const runsExample = ({ conf, nodes }: Cluster): boolean => conf !== null && isExample(nodes);
 
 /** Finds the node of each host, and joins the hosts of one node. The status of HA is the same on all members, so any of them may carry it. */
-function placeHosts({ hosts, nodes }: Cluster): { placed: PlacedHost[]; rest: ReadHost[] } {
+function placeHosts(cluster: Cluster): { placed: PlacedHost[]; rest: ReadHost[] } {
+  const { hosts, nodes } = cluster;
   const [alone] = nodes.filter(({ name }) => name === UNNAMED_NODE);
   const findOwn = (host: ReadHost): number | undefined => {
     const nodeId = findLocalId(host, nodes) ?? (hosts.length === 1 ? alone?.nodeId : undefined);
@@ -87,7 +95,7 @@ function placeHosts({ hosts, nodes }: Cluster): { placed: PlacedHost[]; rest: Re
   const placed = [...byNode].flatMap(([nodeId, same]): PlacedHost | [] => {
     const own = same.filter((host) => known.get(host) !== undefined);
     const [first] = [...own, ...same];
-    if (nodeId === undefined || first === undefined || isExample(nodes)) return [];
+    if (nodeId === undefined || first === undefined || runsExample(cluster)) return [];
     if (same.length === 1) return { ...first, nodeId, isProxy: own.length === 0 };
     // What the node itself has printed comes last, and so counts where the outputs disagree.
     const carried = same.flatMap((host) => (own.includes(host) ? [] : host.outputs.filter(isOfCluster)));
@@ -99,11 +107,12 @@ function placeHosts({ hosts, nodes }: Cluster): { placed: PlacedHost[]; rest: Re
       ...joined,
       confs: first.confs.length > 0 ? first.confs : joined.confs,
       hasChanged,
+      earlier: [joined, ...same].flatMap((host) => host.earlier),
       nodeId,
       isProxy: own.length === 0,
     };
   });
-  return { placed, rest: isExample(nodes) ? [...hosts] : (byNode.get(undefined) ?? []) };
+  return { placed, rest: runsExample(cluster) ? [...hosts] : (byNode.get(undefined) ?? []) };
 }
 
 const nameOf = ({ hostname, localId, ownWord, roster }: ReadHost): string =>
@@ -133,13 +142,25 @@ function listUnread(host: PlacedHost, { hosts }: Cluster): ToolOutput[] {
   ];
 }
 
+/** All members of a partition print the same status of Pacemaker, so one that differs from the last is from an earlier time. */
+function withoutEarlierStatus(host: PlacedHost, partitions: Memberships['partitions']): PlacedHost {
+  const members = [...partitions].flatMap(([other, own]) => (own === partitions.get(host) ? other : []));
+  const statuses = members
+    .toSorted(
+      (a, b) => timeOf(a) - timeOf(b) || (a.pacemaker?.output.firstLine ?? 0) - (b.pacemaker?.output.firstLine ?? 0),
+    )
+    .flatMap(({ pacemaker }) => pacemaker ?? []);
+  if (host.pacemaker === null || members.length === 0 || listLastState(statuses).includes(host.pacemaker)) return host;
+  return { ...host, pacemaker: null, earlier: [...host.earlier, ...outputsOf(host, 'pacemaker')] };
+}
+
 function observeCluster(cluster: Cluster, placed: readonly PlacedHost[], nowMs: number) {
   const { conf, file, nodes } = cluster;
   const whole = conf?.nodelist.length && file?.isFragment === false ? { conf, text: file.text } : null;
   const { outdated, partitions } = findMemberships(placed, nodes, whole);
   const hosts = placed.map((host): PartialHost => {
     const old = { confs: [], conf: null, linksText: '', pacemaker: null, ha: null, roster: null };
-    const current = outdated.includes(host) ? { ...host, ...old } : host;
+    const current = outdated.includes(host) ? { ...host, ...old } : withoutEarlierStatus(host, partitions);
     const text = (newestOf(current.confs) ?? file)?.text ?? null;
     return { ...observeHost(current, cluster, partitions.get(host), nowMs), conf: text };
   });
@@ -158,19 +179,33 @@ function observeCluster(cluster: Cluster, placed: readonly PlacedHost[], nowMs: 
     ),
     ...(file?.isFragment ? ['The copy of corosync.conf is incomplete or damaged, so only the editor checks it.'] : []),
   ];
-  return { hosts, notes, unread: placed.flatMap((host) => listUnread(host, cluster)) };
+  const troubles = listSentTrouble(
+    placed.map((host, index) => ({
+      host: withoutEarlierStatus(host, partitions),
+      name: host.isProxy ? null : (hosts[index]?.name ?? null),
+      isOutdated: outdated.includes(host),
+    })),
+  );
+  return { hosts, notes, troubles, unread: placed.flatMap((host) => listUnread(host, cluster)) };
 }
 
-/** No rule takes these states of the HA manager or of an LRM. */
-const UNRATED_HA = /^(?:master|lrm) \S+ \((?:detected time drift|unable to read|lost_agent_lock).*/gm;
+function withTroubles(host: PartialHost, troubles: readonly PrintedTrouble[]): PartialHost {
+  const { partial } = host.observation;
+  if (partial?.state !== 'known') return host;
+  return {
+    ...host,
+    observation: { ...host.observation, partial: { ...partial, value: { ...partial.value, troubles } } },
+  };
+}
 
 function describeUnused(excerpts: readonly Excerpt[], unread: readonly ToolOutput[]): string[] {
   const names = new Set([
-    ...unread.map(({ command, firstLine, lastLine }) => command || `lines ${firstLine} to ${lastLine}`),
-    ...excerpts.flatMap(({ outputs }) => outputs.flatMap(({ text }) => text.match(UNRATED_HA) ?? [])),
+    ...unread.flatMap(({ command, text, troubles }) =>
+      troubles.length > 0 ? [] : command || `"${text.trim().split('\n')[0]}" and its next lines`,
+    ),
     ...excerpts.flatMap(({ unused }) => unused),
   ]);
-  const shown = [...names].slice(0, MAX_UNUSED).map((name) => name.slice(0, 120));
+  const shown = [...names].slice(0, MAX_UNUSED).map((name) => name.slice(0, 140));
   const more = names.size > shown.length ? `; and ${names.size - shown.length} more` : '';
   return names.size === 0 ? [] : [`Not used: ${shown.join('; ')}${more}.`];
 }
@@ -198,7 +233,8 @@ export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Re
     .map((host) => (only && host.confs.length === 0 ? { ...host, confs: [only] } : host));
   if (all.some(({ roster }) => (roster?.nodes.length ?? 0) > MAX_NODES))
     return err(`The files name more than ${MAX_NODES} nodes.`);
-  const hosts: PartialHost[] = [];
+  const clusters: Pick<ReturnType<typeof observeCluster>, 'hosts' | 'troubles'>[] = [];
+  const heard = new Set<ToolOutput>();
   const notes: string[] = [];
   const unread = [...unplaced];
   const files = new Set<string | undefined>();
@@ -209,14 +245,28 @@ export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Re
     const { placed, rest } = placeHosts(cluster);
     const observed = observeCluster(cluster, placed, nowMs);
     if (placed.length > 0) files.add(cluster.file?.text);
-    hosts.push(...observed.hosts);
+    if (placed.length > 0) clusters.push(observed);
+    for (const output of placed.flatMap(({ earlier, outputs }) => [...earlier, ...outputs])) heard.add(output);
     notes.push(...observed.notes);
     unread.push(...observed.unread);
     // A host that fits no node is shown by itself, so that its fault is not lost.
-    for (const host of rest)
-      if (isRest || !tellsState(host) || isExample(cluster.nodes)) notes.push(whyUnused(host));
-      else groups.push({ group: [{ ...host, confs: [], conf: null }], isRest: true });
+    for (const host of rest) {
+      const hasState = host.quorumText !== '' || host.roster !== null || host.stopped.length > 0;
+      if (!isRest && tellsState(host) && (hasState || placed.length === 0) && !runsExample(cluster)) {
+        groups.push({ group: [{ ...host, confs: [], conf: null }], isRest: true });
+        continue;
+      }
+      notes.push(whyUnused(host));
+    }
   }
+  // The first cluster shows the trouble of the outputs that fit no node.
+  const unnamed = listUnplacedTrouble(
+    excerpts.flatMap(({ outputs }) => outputs).filter((output) => !heard.has(output)),
+  );
+  const hosts = clusters.flatMap((cluster, index) => {
+    const troubles = [...cluster.troubles, ...(index === 0 ? unnamed : [])];
+    return cluster.hosts.map((host) => withTroubles(host, troubles));
+  });
   if (hosts.length === 0) return err(notes[0] ?? 'The files have no status of a node.');
   if (free.some(({ text }) => !files.has(text)))
     notes.push('A copy of corosync.conf is not used, because it is older, incomplete or of another cluster.');

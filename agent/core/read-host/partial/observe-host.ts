@@ -2,8 +2,7 @@
 import { familyOf } from '../../conf/address.ts';
 import { isOldDialect, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { shortName, toMembers } from '../../health/observation/configured-cluster.ts';
-import { absent, known, NOT_COLLECTED, unreadable, valueOf } from '../../health/observation/observation.ts';
-import type { Observation } from '../../health/observation/observation.ts';
+import { valueOf } from '../../health/observation/observation.ts';
 import type { PartialFacts } from '../../health/observation/partial-facts.ts';
 import type { Major } from '../../health/observation/versions.ts';
 import { nodeId } from '../../totem/ids.ts';
@@ -16,6 +15,7 @@ import type { Membership, PlacedHost } from './memberships.ts';
 import { toAnswers } from './report-answers.ts';
 import type { SentConf } from './sent-hosts.ts';
 import { fieldOf, findNode, listNodes, type Node, type ReadHost } from './sent-nodes.ts';
+import { notShown, shown, shownAbsent, withoutAbsences, type ShownObservation } from './shown-facts.ts';
 
 /** These facts are the same for all hosts of one cluster. */
 export interface Cluster {
@@ -79,9 +79,11 @@ export function observeHost(host: PlacedHost, cluster: Cluster, membership: Memb
     addresses.flatMap(({ address }) => (familyOf(address) ? [] : address)),
   );
   const answers = toAnswers(host, [shortName(name), ...ringNames]);
-  const read = readObservation(answers, nowMs);
-  const unknown = unreadable(NOT_COLLECTED, nowMs);
-  const isStopped = host.stopped.includes('corosync') || valueOf(read.processes)?.includes('corosync') === false;
+  const read = withoutAbsences(readObservation(answers, nowMs));
+  const unknown = notShown(nowMs);
+  const daemons = listDaemons(host);
+  const isUnlisted = valueOf(read.processes)?.includes('corosync') === false;
+  const stop = daemons['corosync']?.sign ?? (isUnlisted ? 'The list of processes lacks Corosync.' : undefined);
   const major = findMajor(cluster);
   const settings = readSettings(host, cluster, conf);
   const toolLinks = readCfgTool(host.linksText, conf === null ? [] : nodes.map((node) => node.nodeId));
@@ -106,7 +108,8 @@ export function observeHost(host: PlacedHost, cluster: Cluster, membership: Memb
     major,
     hasAllLinks: hasNodelist,
     links: toolLinks,
-    daemons: listDaemons(host),
+    daemons,
+    troubles: [],
     unsure: membership?.unsure ?? [],
     offline: named.flatMap((entry) => (entry.isMember === false && !findNode(nodes, entry) ? entry.name : [])),
     ...((tool === undefined ? !hasNodelist : tool.votes?.quorum === 0) && { lacksVotes: true }),
@@ -115,13 +118,13 @@ export function observeHost(host: PlacedHost, cluster: Cluster, membership: Memb
     storages: host.isProxy ? [] : listStorages(host, cluster.hosts),
   };
   const members = toMembers(nodes, host.nodeId);
-  const observation: Observation = {
+  const observation: ShownObservation = {
     ...read,
-    partial: known(partial, nowMs),
-    system: known({ hostname: name, os: '', hasSystemd: true }, nowMs),
-    configured: known({ ...settings, engine: 'corosync', localNode: nodeId(host.nodeId), members }, nowMs),
-    engine: engine ? known({ ...engine, ...settings }, nowMs) : isStopped ? absent(nowMs) : unknown,
-    ringFaults: toolLinks.length > 0 ? known(faults, nowMs) : unknown,
+    partial: shown(partial, nowMs),
+    system: shown({ hostname: name, os: '', hasSystemd: true }, nowMs),
+    configured: shown({ ...settings, engine: 'corosync', localNode: nodeId(host.nodeId), members }, nowMs),
+    engine: engine ? shown({ ...engine, ...settings }, nowMs) : stop === undefined ? unknown : shownAbsent(stop, nowMs),
+    ringFaults: toolLinks.length > 0 ? shown(faults, nowMs) : unknown,
     statistics: unknown,
     ...(isProxmox
       ? readProxmoxFacts(host, nodeName, nodes, cluster.hosts, nowMs)

@@ -37,9 +37,11 @@ export const findDevices = (host: ReadHost) =>
 /** /etc/hosts comes before DNS, so it answers for the names that it has, and for no others. */
 function lookUpNames(host: ReadHost, names: readonly string[]): string[] {
   const { isFragment = false, text = '' } = outputsOf(host, 'hosts').at(-1) ?? {};
-  const lines = text.split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
+  const lines = text.split('\n').map((line) => line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/));
   return [...new Set(isFragment ? [] : names)].flatMap((name) => {
-    const addresses = lines.flatMap(([address = '', ...aliases]) => (aliases.includes(name) ? address : []));
+    const addresses = lines.flatMap(([address = '', ...aliases]) =>
+      aliases.includes(name.toLowerCase()) ? address : [],
+    );
     return addresses.length === 0 ? [] : [name, ...addresses].join(' ');
   });
 }

@@ -33,7 +33,7 @@ export const toSentConf = ({ command, isFragment, text }: ToolOutput): SentConf 
 });
 
 function identify({ kind, text }: ToolOutput): Pick<SentHost, 'localId' | 'ownWord'> {
-  if (kind === 'links') return { localId: Number(/^Local node ID (\d+)/.exec(text)?.[1]) || null, ownWord: null };
+  if (kind === 'links') return { localId: Number(/^Local node ID (\d+)/m.exec(text)?.[1]) || null, ownWord: null };
   const row = kind === 'quorum' ? readMemberRows(text).find(({ local }) => local) : undefined;
   const localId = kind === 'quorum' ? (readQuorumTool(text)?.localNode ?? row?.nodeId ?? null) : null;
   return { localId, ownWord: row?.name || null };
@@ -45,7 +45,7 @@ const differ = (a: string | null, b: string | null): boolean =>
   a !== null && b !== null && isAddress(a) === isAddress(b) && !areEqual(a, b);
 
 /** Every new cluster begins with node 1, so the id alone does not identify a host. */
-function findHost(hosts: readonly SentHost[], found: SentHost): SentHost | undefined {
+function findHost(hosts: readonly SentHost[], found: SentHost, hasPrompt: boolean): SentHost | undefined {
   const { hostname, localId, ownWord } = found;
   const possible = hosts.filter(
     (host) =>
@@ -57,14 +57,25 @@ function findHost(hosts: readonly SentHost[], found: SentHost): SentHost | undef
   return (
     named ??
     possible.find((host) => localId !== null && host.localId === localId && !differ(host.ownWord, ownWord)) ??
-    (hosts.length === 1 && (localId === null || hosts[0]?.localId === null) ? possible[0] : undefined)
+    (hasPrompt && hosts.length === 1 && (localId === null || hosts[0]?.localId === null) ? possible[0] : undefined)
   );
 }
 
 /** Some outputs name their host even without a prompt. */
-function findHostName({ host, kind, text }: ToolOutput): string | null {
-  if (host !== null || kind === 'unit') return host ?? readUnitStatus(text).host;
-  const pattern = /^quorum No quorum on node '([\w.-]+)'|Last updated: [^\n\t]{24} on ([\w.-]+)$/m;
+function findHostName({ host, kind, text }: ToolOutput, all: readonly ToolOutput[]): string | null {
+  if (host !== null) return host;
+  if (kind === 'unit') {
+    const { host: logged, name, state } = readUnitStatus(text);
+    // The HA manager sees every LRM that is not running.
+    const silent = all.flatMap(({ troubles }) =>
+      troubles.filter(({ line, topic }) => topic === 'ha-silent' && line.startsWith('lrm ')),
+    );
+    const [only = null, other] = new Set(silent.flatMap(({ nodes }) => nodes));
+    return (
+      logged ?? (name === 'pve-ha-lrm' && /^(?:inactive|failed)$/.test(state) && other === undefined ? only : null)
+    );
+  }
+  const pattern = /^quorum No quorum on node '([^']+)'|Last updated: (?:\S+ ){5}on (\S+)/m;
   return kind === 'ha' || kind === 'pacemaker' ? (pattern.exec(text)?.slice(1).join('') ?? null) : null;
 }
 
@@ -84,11 +95,11 @@ const toHost = (outputs: ToolOutput[]): SentHost => ({
 function placeNameless(hosts: SentHost[], outputs: readonly ToolOutput[]): ToolOutput[] {
   const { shared = [], own = [] } = Object.groupBy(outputs, (output) => (isOfCluster(output) ? 'shared' : 'own'));
   const [only] = hosts.length === 1 ? hosts : [];
-  const running = [...(only?.outputs ?? []), ...shared].flatMap(listRunning);
+  const runsAnything = [...(only?.outputs ?? []), ...shared].some((output) => listRunning(output).length > 0);
   const stopped = only?.outputs.flatMap((output) => findStopped(output) ?? []) ?? [];
   const fits = (output: ToolOutput): boolean => {
-    const daemon = findStopped(output);
-    if (daemon !== null) return !running.includes(daemon);
+    // People show a node that fails beside one that works.
+    if (findStopped(output) !== null) return !runsAnything;
     const twins = [...own, ...(only?.outputs ?? [])].filter(
       ({ command, kind }) => kind === output.kind && command === output.command,
     );
@@ -96,15 +107,10 @@ function placeNameless(hosts: SentHost[], outputs: readonly ToolOutput[]): ToolO
   };
   const placed = only === undefined ? [] : own.filter(fits);
   only?.outputs.push(...placed);
-  // An error is from the past if the text goes on with the output that has worked.
-  const isSolved = (output: ToolOutput): boolean =>
-    outputs
-      .slice(outputs.indexOf(output))
-      .some((later) => listRunning(later).some((daemon) => daemon === findStopped(output)));
-  const failures = own.filter(
-    (output) =>
-      !placed.includes(output) && (findStopped(output) !== null || output.kind === 'standalone') && !isSolved(output),
-  );
+  // Without any other host, one stands in for the trouble that a tool has printed.
+  const needsHost = (output: ToolOutput): boolean =>
+    output.kind === 'standalone' || (hosts.length + shared.length === 0 && output.troubles.length > 0);
+  const failures = own.filter((output) => !placed.includes(output) && needsHost(output));
   // Two partitions have different DCs.
   const byDc = Map.groupBy(shared, ({ text }) => /Current DC: (?!NONE)(\S+)/.exec(text)?.[1]);
   const groups = byDc.size > 2 || !byDc.has(undefined) ? [...byDc.values()] : [shared];
@@ -130,7 +136,7 @@ export function listSentHosts(excerpts: readonly Excerpt[]) {
       continue;
     }
     for (const output of outputs) {
-      const found: SentHost = { ...toHost([]), hostname: findHostName(output), ...identify(output) };
+      const found: SentHost = { ...toHost([]), hostname: findHostName(output, outputs), ...identify(output) };
       if (found.hostname === null && output.kind !== 'quorum' && output.kind !== 'links') {
         if (output.kind === 'conf') confs.push(toSentConf(output));
         else nameless.push(output);
@@ -140,7 +146,7 @@ export function listSentHosts(excerpts: readonly Excerpt[]) {
       const stopped = findStopped(output);
       const isOther = (host: SentHost): boolean =>
         host.hostname === null && stopped !== null && host.outputs.flatMap(listRunning).includes(stopped);
-      const match = findHost(hosts, found);
+      const match = findHost(hosts, found, output.host !== null);
       const host = match === undefined || isOther(match) ? found : match;
       if (host === found) hosts.push(host);
       host.hostname ??= found.hostname;

@@ -5,6 +5,7 @@ import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../../health/observation/configured-cluster.ts';
 import { isStandInId } from '../../health/observation/partial-facts.ts';
 import type { Daemon } from '../../intake/known-errors.ts';
+import type { ToolOutput } from '../../intake/tool-outputs.ts';
 import { readCmap } from '../../tool-output/read-cmap.ts';
 import { readCfgTool } from '../observation/read-tools.ts';
 import { findStopped, keepLastState } from './host-timeline.ts';
@@ -15,6 +16,8 @@ export type Node = ConfNode & { readonly nodeId: number };
 
 export interface ReadHost extends SentHost, HostStatus, ManagerStatus {
   readonly stopped: readonly Daemon[];
+  /** A later output of this host contradicts these. */
+  readonly earlier: readonly ToolOutput[];
   readonly confs: readonly SentConf[];
   readonly cmap: ReadonlyMap<string, string>;
   /** The configuration that it runs, or else its own file. */
@@ -40,6 +43,13 @@ export function readConf(text: string): CorosyncConf {
   return { ...conf, nodelist };
 }
 
+/** `pvecm nodes` does not replace `pvecm status`, nor `corosync-cfgtool -n` the same tool with -s. */
+function isSameQuestion(a: ToolOutput, b: ToolOutput): boolean {
+  const subjectOf = ({ text }: ToolOutput): string | undefined =>
+    /\S+\.service - |^Total votes|^(?:LINK|RING) ID/m.exec(text)?.[0];
+  return a.kind === b.kind && subjectOf(a) === subjectOf(b);
+}
+
 export function readHost(sent: SentHost): ReadHost {
   const host = { ...sent, outputs: keepLastState(sent.outputs) };
   const { outputs, parts, source } = host;
@@ -54,10 +64,18 @@ export function readHost(sent: SentHost): ReadHost {
   const text = cmap.has('nodelist.node.0.ring0_addr') ? recoverRunningConf(cmap, []) : confs.at(-1)?.text;
   const conf = text === undefined ? null : readConf(text);
   const named = outputs.flatMap(({ kind, text: own }) => (kind === 'quorum' ? (fieldOf(own, 'Name') ?? []) : []));
-  const ofPcs = outputs.flatMap(({ text: own }) => /^\s*Cluster name: ([\w.-]+)/.exec(own)?.[1] ?? []);
+  const ofPcs = outputs.flatMap(({ text: own }) => /^\s*Cluster name: (\S+)/.exec(own)?.[1] ?? []);
   const clusterName = named.at(-1) ?? conf?.totem.clusterName ?? ofPcs.at(-1) ?? null;
   const manager = readManagerStatus(outputs, parts.members);
-  return { ...host, ...status, ...manager, hasChanged, stopped, confs, cmap, conf, clusterName };
+  const isReplaced = (output: ToolOutput, index: number): boolean =>
+    ['quorum', 'links', 'unit'].includes(output.kind) &&
+    outputs.slice(index + 1).some((later) => isSameQuestion(output, later));
+  const earlier = [
+    ...sent.outputs.filter((output) => !outputs.includes(output)),
+    ...outputs.filter(isReplaced),
+    ...manager.replaced,
+  ];
+  return { ...host, ...status, ...manager, hasChanged, earlier, stopped, confs, cmap, conf, clusterName };
 }
 
 /** Two hosts with one node id are in different clusters, as a host is before it joins. */
@@ -141,13 +159,16 @@ export const UNNAMED_NODE = 'the node';
  */
 export function withNamedNodes(nodes: readonly Node[], hosts: readonly ReadHost[], firstId: number): Node[] {
   const hasQuorum = hosts.some(({ tool }) => tool?.quorate === true);
-  const entries = hosts.flatMap(({ hostname, localId, quorumText, roster, stopped }): NamedNode[] => {
+  const entries = hosts.flatMap(({ hostname, localId, outputs, quorumText, roster, stopped }): NamedNode[] => {
     const named = (roster?.nodes ?? []).map(({ isMember, ...entry }) => ({
       ...entry,
       isOut: roster?.isQuorate === false ? hasQuorum && isMember === true : isMember === false,
     }));
     // Other prompts may be those of any machine.
-    const isNode = roster !== null || quorumText !== '' || stopped.length > 0;
+    const hasTrouble = outputs.some(
+      ({ kind, troubles }) => troubles.length > 0 && (kind !== 'message' || hosts.length === 1),
+    );
+    const isNode = roster !== null || quorumText !== '' || stopped.length > 0 || hasTrouble;
     if (named.length > 0 || localId !== null || hostname === null || !isNode) return named;
     return [{ name: hostname, isOut: stopped.includes('corosync') }];
   });

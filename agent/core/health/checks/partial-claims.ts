@@ -1,0 +1,97 @@
+/**
+ * Decides what the rules may say about a partial capture. They were written for complete readings, where a thing that is not listed does
+ * not exist. So a rule is silent here unless this file admits it, and no check passes. Pure.
+ */
+import { isOrAre } from '../../counted.ts';
+import { entryOf } from '../faults/catalogue.ts';
+import { CHECK_IDS, type Finding } from '../finding.ts';
+import type { FaultId } from '../finding-ids.ts';
+import type { FactName } from '../observation/observation.ts';
+import type { CheckResult } from './answers.ts';
+import { listSome, SHOW_SCORES } from './pacemaker-words.ts';
+
+/** A partial capture has each of these facts completely or not at all, so a rule that needs one is as right as on a live node. */
+const WHOLE_FACTS: readonly FactName[] = ['diskConf', 'cib', 'addresses', 'cabling', 'ringFaults', 'units'];
+
+/** These rules rest on lines that an output has, and not on lines that it lacks. */
+const ADMITTED = new Set<FaultId | undefined>([
+  ...(['state-unknown', 'unverified', 'no-quorum', 'node-absent', 'split-brain', 'forced-quorum'] as const),
+  ...(['witness-no-vote', 'link-down', 'link-cause', 'one-link', 'stopped', 'pacemaker-stopped', 'no-tree'] as const),
+  ...(['ring-name-loopback', 'own-name-loopback', 'own-name-foreign', 'name-differs', 'migration-setting'] as const),
+  ...(['mixed-majors', 'mixed-corosync', 'mixed-proxmox', 'mixed-pacemaker', 'not-enabled', 'ha-not-enabled'] as const),
+  ...(['no-dc', 'ha-stopped', 'ha-paused', 'all-resources-stopped', 'resource-unmanaged', 'dependency-off'] as const),
+  ...(['ha-failed', 'stop-failed', 'fail-count', 'past-failures', 'clone-instance-failed', 'node-excluded'] as const),
+  ...(['ha-not-running', 'not-promoted', 'dependency-down', 'resource-banned', 'no-eligible-node'] as const),
+  ...(['running-twice', 'remote-node-lost', 'order-loop', 'monitor-disabled', 'unit-enabled-at-boot'] as const),
+  ...(['awaiting-fencing', 'fencing-failed', 'last-fencing-failed', 'fence-device-failed'] as const),
+  ...(['fencing-disabled', 'node-unfenceable', 'storage-inactive', 'pve-service-stopped'] as const),
+  ...([
+    'guest-failed',
+    'guest-down',
+    'lrm-dead',
+    'no-ha-manager',
+    'ha-frozen',
+    'frozen-offline',
+    'ha-disarmed',
+  ] as const),
+]);
+
+const isAdmitted = (found: Finding): boolean =>
+  ADMITTED.has(found.fault) || entryOf(found).needs.some((name) => WHOLE_FACTS.includes(name));
+
+/** The live advice assumes that the app has seen the process. */
+const adviseOnLrm = (found: Finding): Finding => ({
+  ...found,
+  fix: 'remedy',
+  remedy: {
+    text: `Check that ${listSome(found.nodes)} is online and has quorum. If pve-ha-lrm is stopped or disabled there, run "systemctl enable --now pve-ha-lrm". If it is running, read its log.`,
+  },
+});
+
+/** Without the constraints, nothing tells which of these resources waits for which. */
+function joinUnexplained(same: readonly Finding[]): Finding[] {
+  const [first] = same;
+  if (first === undefined) return [];
+  const subjects = same.flatMap((found) => found.subjects ?? []);
+  const summary = `${listSome(subjects)} ${isOrAre(subjects)} not running`;
+  const lead = `${summary}.`;
+  const detail = 'No known cause was found.';
+  const text =
+    'Fix the other findings first, because a stopped resource may depend on a failed one. Then check its constraints.';
+  const { cause: _cause, effects: _effects, resource: _resource, ...rest } = first;
+  const workloads = same.flatMap((found) => found.workloads ?? []);
+  return [
+    {
+      ...rest,
+      lead,
+      detail,
+      message: `${lead} ${detail}`,
+      summary,
+      subjects,
+      workloads,
+      remedy: { text, command: SHOW_SCORES },
+    },
+  ];
+}
+
+export function keepShownFindings(findings: readonly Finding[]): Finding[] {
+  const { shown = [], unexplained = [] } = Object.groupBy(
+    findings.filter(isAdmitted),
+    ({ fault, resource, severity }) =>
+      fault === 'ha-not-running' && severity === 'warning' && resource !== undefined ? 'unexplained' : 'shown',
+  );
+  return [
+    ...shown.map((found) => (found.fault === 'lrm-dead' ? adviseOnLrm(found) : found)),
+    ...joinUnexplained(unexplained),
+  ];
+}
+
+/** The type has no "yes", and no "off", which would say that something is not in use. */
+type OpenResult = CheckResult & { readonly answer: 'unknown' };
+
+export const leaveChecksOpen = (answers: readonly CheckResult[]): OpenResult[] => [
+  ...answers.filter((result): result is OpenResult => result.answer === 'unknown'),
+  ...CHECK_IDS.map(
+    (check) => ({ check, answer: 'unknown', subjects: [], message: 'The files do not show this.' }) as const,
+  ),
+];

@@ -1,0 +1,55 @@
+/** A line of a report or a paste that its tool itself marks as trouble. Each one reaches a finding (checks/printed-trouble.ts). */
+
+export type Topic =
+  | 'no-quorum'
+  | 'missing-votes'
+  | 'qdevice'
+  | 'link'
+  | 'loopback'
+  | 'config-versions'
+  | 'mutual-absence'
+  | 'service-down'
+  | 'service-disabled'
+  | 'logged'
+  | 'no-dc'
+  | 'mixed-versions'
+  | 'no-fence-device'
+  | 'paused'
+  | 'unclean'
+  | 'fencing'
+  | 'fenced'
+  | 'offline'
+  | 'pending'
+  | 'standby'
+  | 'node-maintenance'
+  | 'unhealthy'
+  | 'connectivity'
+  | 'failed'
+  | 'several-nodes'
+  | 'disabled'
+  | 'unmanaged'
+  | 'orphaned'
+  | 'replication'
+  | 'unpromoted'
+  | 'stopped'
+  | 'changing'
+  | 'pcsd'
+  | 'ha-silent'
+  | 'ha-stale'
+  | 'ha-agent'
+  | 'ha-error'
+  | 'ha-guest'
+  | 'storage'
+  | 'message';
+
+export interface PrintedTrouble {
+  readonly topic: Topic;
+  /** The program that has printed the line. */
+  readonly tool: string;
+  readonly line: string;
+  /** The resource, guest, storage or systemd unit that the line names. */
+  readonly subject?: string;
+  readonly nodes: readonly string[];
+  /** A later output of the same kind shows another state. */
+  readonly isEarlier?: true;
+}
