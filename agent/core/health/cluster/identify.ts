@@ -176,7 +176,7 @@ export function withoutFormerNodes<R extends Reporter>(reporters: readonly R[]):
   const nodelist = current.flatMap(({ status }) => status.members);
   const omitted = listing.filter((host) => {
     const own = ownEntry(host);
-    return own !== undefined && !hasQuorum(host) && !nodelist.some((node) => isSameNode(node, own));
+    return own !== undefined && !hasQuorum(host) && !nodelist.some((node) => node === own || isSameNode(node, own));
   });
   return reporters.filter((host) => !omitted.includes(host) || wasForkedFrom(host, omitted, current));
 }
