@@ -5,7 +5,7 @@
 
 /** The folders of agent/core. Each may import those after it, and none beside it. */
 const pureFloors = [
-  'changes|drill|guard|read-host',
+  'agent-upgrade|changes|drill|guard|read-host',
   'guests|pacemaker|pmxcfs|probe|rollout',
   'engine',
   'repair|rolling|support-report',

@@ -192,7 +192,6 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       triesAgain: (text) => triesAgain(record.read(), text),
       add: (text, engineKind, started) => record.change((one) => prove(one, { text, engine: engineKind, started })),
     },
-    refusal: () => record.read().refused,
     refused: (refused) => {
       const known = record.read().refused;
       if (refused.text === known?.text && (refused.reason === known.reason || known.kind !== 'cannot-start')) return;

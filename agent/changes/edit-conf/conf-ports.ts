@@ -93,8 +93,6 @@ export interface ConfPartPorts {
   };
   /** The file that a repair has installed. A node of the rollout simulation has no such record. */
   readonly repaired?: RepairedConfStore;
-  /** The newer corosync.conf that this node does not use, and why; null when there is none. */
-  refusal(): RefusedConf | null;
   /** Notes the refused file for `pvecm status` and the app. */
   refused(conf: Omit<RefusedConf, 'sinceMs'>): void;
   digest(text: string): string;

@@ -185,7 +185,7 @@ function withSameRelease(access: SshAccess): OnMember {
     const output = await onMember(
       args,
       (command) =>
-        `v=$(${AGENT_PROGRAM} version 2> /dev/null); case $v in '' | ${release}-*) ${within(command)} ;; *) echo "${OTHER_AGENT}$v" ;; esac`,
+        `v=$("$RINGMASTER_ROOT"${AGENT_PROGRAM} version 2> /dev/null); case $v in '' | ${release}-*) ${within(command)} ;; *) echo "${OTHER_AGENT}$v" ;; esac`,
     );
     const version = output.split(OTHER_AGENT)[1]?.trim();
     if (version === undefined) return output;

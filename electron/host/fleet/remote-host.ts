@@ -1,5 +1,4 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
-import { isUpgrade } from '../../../agent/core/agent-version.ts';
 import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
@@ -8,8 +7,8 @@ import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginState, SecretQuestion } from '../api.ts';
-import { detectAgent, readManifest, startAgent } from '../agent/bootstrap.ts';
-import { agentSilentOn, openAgent, type AgentClient } from '../agent/client.ts';
+import { detectAgent, startAgent } from '../agent/bootstrap.ts';
+import { agentSilentOn, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
@@ -17,14 +16,14 @@ import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../read-host/capture-file.ts';
 import { HostWatcher, inspectOnce, type WatcherCalls } from '../read-host/host-watcher.ts';
 import { HostSources } from './host-sources.ts';
-import { AgentPulse, paceOf } from './pace.ts';
+import { paceOf, type AgentPulse } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin, type MountSign } from './host-login.ts';
 import { observeConnection } from '../ssh/observed-connection.ts';
 import { CONNECTION_CLOSED, stoppedAnswering } from '../ssh/login-failures.ts';
 import { unlessSilent } from '../ssh/silence.ts';
+import { openAgentSession, type AgentSession } from './agent-session.ts';
 import { installBundledAgent, uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
-import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
 import { outlastSilence } from './outlast-silence.ts';
@@ -467,70 +466,33 @@ export class RemoteHost {
     this.#noteNews(wasAnswering);
   }
 
-  /** `leaveFormer` ends the session that this one replaces, as soon as this one reports. */
-  async #listen(ssh: SshConnection, leaveFormer?: () => void): Promise<void> {
-    const replaced = Promise.withResolvers<'replaced'>();
+  /** `former`: the session that this one replaces. It is closed as soon as this one reports. */
+  async #listen(ssh: SshConnection, former?: AgentSession): Promise<void> {
     const { events } = this.#options;
-    const limited = limitEvents(events);
-    // Nothing may wait between the first report and the client: a join would take the agent for missing, and install it.
-    const bundled = (await readManifest(this.#options.bundleDirectory).catch(() => null))?.version ?? null;
-    const client = await openAgent(
-      ssh,
-      {
-        report: (report) => {
-          if (this.report?.fileSystem === null && report.fileSystem !== null)
-            void this.#isAgentReplaced(ssh).then((isReplaced) => isReplaced && replaced.resolve('replaced'));
-          this.#takeReport(report);
-        },
-        event: limited.pass,
-        step: (operation, step) => events.step(operation, step),
-        treeChanged: (path) => events.treeChanged(path),
-      },
-      {
-        heard: () => {
-          this.heardMs = Date.now();
-          this.#pulse?.heard();
-        },
-      },
-    );
-    const pulse = new AgentPulse(client, this.#options, !this.simulated);
-    const leave = (): void => {
-      limited.stop();
-      pulse.stop();
-      client.close();
-    };
-    this.#pulse = pulse;
+    const session = await openAgentSession(ssh, this.#options, {
+      report: (report) => this.#takeReport(report),
+      heard: () => void (this.heardMs = Date.now()),
+      isInstalling: () => this.#replacedMs === Infinity,
+    });
+    const { client } = session;
+    this.#pulse = session.pulse;
     try {
+      // Nothing may wait between the first report and the client: a join would take the agent for missing, and install it.
       const report = await client.watch();
       this.#client = client;
-      leaveFormer?.();
-
-      const { version } = client.greeting;
-      this.agent = {
-        kind: 'running',
-        version,
-        ...(client.gap !== null && { gap: client.gap }),
-        ...(!this.simulated && bundled !== null && isUpgrade(version, bundled) && { upgrade: bundled }),
-      };
+      this.agent = session.state;
+      former?.close();
       this.#takeReport(report, false);
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
-      const reason = await Promise.race([client.closed, replaced.promise]);
-      if (reason === 'replaced') return await this.#listen(ssh, leave);
+      const reason = await session.ended;
+      if (reason === 'replaced') return await this.#listen(ssh, session);
       if (reason instanceof LimitExceeded) throw reason;
       if (this.#installing === null) this.#noteNoAgent({ kind: 'failed', reason: reason.message });
     } finally {
-      leave();
+      session.close();
       [this.#client, this.#pulse] = [null, null];
       events.changed();
     }
-  }
-
-  /** The session outlives an upgrade that `pvecm`, a package or another app has made, and would keep running the former version. */
-  async #isAgentReplaced(ssh: SshConnection): Promise<boolean> {
-    const client = this.#client;
-    if (client === null || this.simulated || this.#replacedMs === Infinity) return false;
-    const version = (await detectAgent(ssh).catch(() => null))?.version ?? null;
-    return version !== null && version !== client.greeting.version;
   }
 
   #takeReport(report: NodeReport, wasAnswering = this.reachable): void {

@@ -112,7 +112,7 @@ function noteConf(machine: Keeper, change: Ports['change'], next: (record: ConfR
 export const confPorts = (
   machine: Keeper,
   change: Ports['change'],
-): Pick<ConfPartPorts, 'confirmed' | 'refusal' | 'refused' | 'startFault'> => {
+): Pick<ConfPartPorts, 'confirmed' | 'refused' | 'startFault'> => {
   const { id } = machine;
   const { options, schedule } = machine.cluster;
   return {
@@ -120,7 +120,6 @@ export const confPorts = (
       options.refuses?.(id, text) === true
         ? CANNOT
         : whyNotAgain(machine.knownConfs, text, isRunning, instantAt(schedule.now)),
-    refusal: () => machine.knownConfs.refused,
     refused: (refused) => {
       const known = machine.knownConfs.refused;
       if (known?.text === refused.text) return;
