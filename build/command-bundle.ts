@@ -1,7 +1,8 @@
 /** Bundles the `ringmaster` command without a window (electron/command). From its sources it would take seconds to start. */
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { quoteAll } from '../agent/core/shell-word.ts';
+import { readScript } from '../agent/os/read-script.ts';
+import { withValues } from '../agent/core/shell-word.ts';
 import { replaceFile } from '../agent/os/durable-file.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { recordBuild } from './build-record.ts';
@@ -42,12 +43,11 @@ const WATCH_VARIABLES = Object.entries(COMMANDS.watchVariables).map((pair) => pa
  * The lines of a launcher in POSIX shell that pass the subcommands to `command.cjs`, which is beside `node` in "$here". `watch` trades
  * speed for a third of its memory: V8 optimizes no code, and malloc(3) returns what the parser has used.
  */
-export const RUN_SUBCOMMAND = `if [ "\${1-}" = watch ]; then
-  exec env ${quoteAll(WATCH_VARIABLES)} "$here/node" ${quoteAll(COMMANDS.watchOptions)} "$here/command.cjs" "$@"
-fi
-for name in ${quoteAll(COMMANDS.names)}; do
-  if [ "\${1-}" = "$name" ]; then exec "$here/node" "$here/command.cjs" "$@"; fi
-done`;
+export const RUN_SUBCOMMAND = withValues(readScript('run-subcommand.sh', import.meta.url), {
+  commands: COMMANDS.names.join(' '),
+  watch_variables: WATCH_VARIABLES.join(' '),
+  watch_options: COMMANDS.watchOptions.join(' '),
+});
 
 // In a checkout, ringmaster.cjs runs this file when the bundle is stale.
 if (import.meta.main) {

@@ -53,7 +53,7 @@ set -e
 # An upgrade changes nothing until the new version is configured.
 [ "$1" = remove ] || exit 0
 [ ! -d /run/systemd/system ] || deb-systemd-invoke stop ${UNITS} > /dev/null || true
-PATH=${withoutServices}:$PATH ${quote(program)}/ringmaster-agent uninstall --keep-data
+PATH=${quote(withoutServices)}:$PATH ${quote(program)}/ringmaster-agent uninstall --keep-data
 `,
   postrm: asProgram(withValues(POSTRM_SCRIPT, { units: UNITS })),
 });

@@ -1,7 +1,7 @@
 /** Puts the questions of a check-up to one node, and compares its clock with this machine's. The app and `pvecm doctor` use it. */
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
-import { askOverlapping, readSections, type Question } from '../core/tool-output/sections.ts';
+import { askScript, readSections, type Question } from '../core/tool-output/sections.ts';
 import { withinOr } from './wait.ts';
 import { err, messageOf, ok, type Result } from '../core/result.ts';
 import { QUESTION_S, type NodeAnswers } from '../core/read-host/full-check/questions.ts';
@@ -31,8 +31,8 @@ export async function askNode(
   const mark = `=${randomBytes(12).toString('hex')}=`;
   const script = `cd /
 for _ in $(seq ${CLOCK_ROUNDS}); do echo "${mark} clock $(date +%s.%N)"; read -r _; done
-(${askOverlapping(questions, mark, QUESTION_S)})
-(${askOverlapping(slowQuestions, mark, SLOW_QUESTION_S)})
+(${askScript(questions, mark, QUESTION_S)})
+(${askScript(slowQuestions, mark, SLOW_QUESTION_S)})
 echo "${mark} done"`;
   const silence = `no response within ${FIRST_ANSWER_MS / 1000} s`;
   try {

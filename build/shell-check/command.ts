@@ -1,12 +1,9 @@
-/** `npm run check:shell`: every script of the product passes ShellCheck and our own checks. `--print FILE` shows the scripts that a file builds. */
-import { parseArgs } from 'node:util';
+/** `npm run check:shell`: every script of the product passes ShellCheck and our own checks. */
 import { counted } from '../../agent/core/counted.ts';
 import { ensurePackages } from '../fresh-machine.ts';
 import { checkScripts } from './check-scripts.ts';
 import { SHELLCHECK } from './run-shellcheck.ts';
 import { productFiles } from './sources.ts';
-
-const { values } = parseArgs({ options: { print: { type: 'string' } } });
 
 if ((await ensurePackages('the check of shell scripts', [SHELLCHECK])).length > 0) {
   console.error(
@@ -16,8 +13,6 @@ if ((await ensurePackages('the check of shell scripts', [SHELLCHECK])).length > 
 }
 
 const { findings, scripts } = await checkScripts(productFiles());
-for (const { built, text } of scripts.filter((one) => one.built.file === values.print))
-  console.log(`# ${built.file}:${built.line}\n${text}\n`);
 for (const finding of findings) console.log(finding);
 const lines = scripts.reduce((sum, { text }) => sum + text.split('\n').length, 0);
 console.log(`Shell scripts: ${counted(findings.length, 'finding')} in ${scripts.length} scripts of ${lines} lines.`);

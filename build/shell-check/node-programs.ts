@@ -42,43 +42,10 @@ export const PROGRAMS = words(`
   zfs zypper
 `);
 
-/** Ours are set on the nodes of a lab, and empty elsewhere. */
-export const ENVIRONMENT = words(
-  'HOME IFS LANG LC_ALL LC_CTYPE PATH PPID PWD RINGMASTER_HOSTNAME RINGMASTER_ROOT SECONDS SHELL SUDO_USER',
-);
-
-/** The variables that a script gets when it reads one of these files with ".". */
-export const SYSTEM_FILES: ReadonlyMap<string, ReadonlySet<string>> = new Map([
-  ['/etc/os-release', words('ID PRETTY_NAME VERSION_ID')],
-]);
-
-export interface Wrapper {
-  /** The options that take the next word as their value. */
-  readonly options?: RegExp;
-  /** How many other words stand before the command. */
-  readonly operands?: number;
-}
-
-/** These run the program that their arguments name. None of them can run a function. */
-export const WRAPPERS: ReadonlyMap<string, Wrapper> = new Map(
-  Object.entries<Wrapper>({
-    // The preamble of a question sets it to a call of timeout.
-    $limit: {},
-    chroot: { operands: 1 },
-    command: {},
-    env: { options: /^-[uC]$/ },
-    exec: {},
-    flock: { options: /^-[wE]$/, operands: 1 },
-    ionice: { options: /^-[cnp]$/ },
-    nice: { options: /^-n$/ },
-    nohup: {},
-    nsenter: { options: /^(?:-t|--target)$/ },
-    setsid: {},
-    stdbuf: {},
-    sudo: { options: /^-[pu]$/ },
-    'systemd-run': { options: /^-[pu]$/ },
-    timeout: { options: /^-[ks]$/, operands: 1 },
-    unshare: { options: /^--propagation$/ },
-    xargs: { options: /^-[dILnP]$/ },
-  }),
-);
+/** Ours are set on the nodes of a lab, and empty elsewhere. The second line comes from /etc/os-release, bash, getopts and Pacemaker,
+ * and the third from firewall.sh. */
+export const ENVIRONMENT = words(`
+  HOME IFS LANG LC_ALL LC_CTYPE PATH PPID PWD RINGMASTER_HOSTNAME RINGMASTER_ROOT SECONDS SHELL SUDO_USER
+  ID PRETTY_NAME VERSION_ID COMP_CWORD COMP_WORDS OPTARG OPTIND OCF_RESKEY_guest
+  only_mtime
+`);

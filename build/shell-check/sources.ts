@@ -1,15 +1,13 @@
-/** Parses the project's TypeScript, and finds the declaration of a name. The type checker would do that too, but much more slowly. */
+/** Reads the product's files, and gives TypeScript's checker for them. */
 import { globSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import ts from 'typescript';
 import { project } from '../project.ts';
 
-/** The parsed files by their paths from the top of the project. */
-export type Sources = ReadonlyMap<string, ts.SourceFile>;
+/** Texts by their paths from the top of the project. */
+export type Files = ReadonlyMap<string, string>;
 
-export type Declaration = ts.VariableDeclaration | ts.ParameterDeclaration | ts.BindingElement | ts.FunctionDeclaration;
-
-/** The texts of all files that may hold a script. The page sends none. */
+/** All files that may hold a script. The page sends none. */
 export const productFiles = (): Map<string, string> =>
   new Map(
     globSync(['{agent,electron,build}/**/*.{ts,sh,service,conf}', '.ci/run'], { cwd: project })
@@ -19,73 +17,56 @@ export const productFiles = (): Map<string, string> =>
 
 const PARSING = { languageVersion: ts.ScriptTarget.Latest, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
 
-export const parseSources = (texts: ReadonlyMap<string, string>): Sources =>
-  new Map([...texts].map(([path, text]) => [path, ts.createSourceFile(path, text, PARSING, true)]));
+export const parseSources = (files: Files): ts.SourceFile[] =>
+  [...files].flatMap(([path, text]) => (path.endsWith('.ts') ? ts.createSourceFile(path, text, PARSING, true) : []));
+
+const OPTIONS: ts.CompilerOptions = {
+  module: ts.ModuleKind.ESNext,
+  moduleResolution: ts.ModuleResolutionKind.Bundler,
+  allowImportingTsExtensions: true,
+  noEmit: true,
+  strict: true,
+  lib: ['lib.esnext.d.ts'],
+  types: [],
+};
+
+/** Of the packages only zod is read, because its schemas say which fields are numbers. All other types are `any`, which proves nothing. */
+export function createChecker(sources: readonly ts.SourceFile[]): ts.TypeChecker {
+  const byPath = new Map(sources.map((source) => [source.fileName, source]));
+  const plain = ts.createCompilerHost(OPTIONS);
+  const cache = ts.createModuleResolutionCache(project, (path) => path, OPTIONS);
+  const resolve = (name: string, from: string): ts.ResolvedModuleFull | undefined => {
+    if (!byPath.has(from) || /^zod\b/.test(name))
+      return ts.resolveModuleName(name, byPath.has(from) ? import.meta.filename : from, OPTIONS, plain, cache)
+        .resolvedModule;
+    const resolvedFileName = posix.join(posix.dirname(from), name);
+    return byPath.has(resolvedFileName) ? { resolvedFileName, extension: ts.Extension.Ts } : undefined;
+  };
+  const host: ts.CompilerHost = {
+    ...plain,
+    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+    getCurrentDirectory: () => project,
+    getSourceFile: (path, version) => byPath.get(path) ?? plain.getSourceFile(path, version),
+    resolveModuleNameLiterals: (names, _path, _project, _options, { fileName }) =>
+      names.map(({ text }) => ({ resolvedModule: resolve(text, fileName) })),
+  };
+  return ts.createProgram([...byPath.keys()], OPTIONS, host).getTypeChecker();
+}
+
+/** Follows imports. */
+export function findDeclaration(checker: ts.TypeChecker, name: ts.Node): ts.Declaration | undefined {
+  const symbol = ts.isShorthandPropertyAssignment(name.parent)
+    ? checker.getShorthandAssignmentValueSymbol(name.parent)
+    : checker.getSymbolAtLocation(name);
+  return (symbol && symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol)?.valueDeclaration;
+}
+
+export function listNodes(root: ts.Node, nodes: ts.Node[] = []): ts.Node[] {
+  if (ts.isTypeNode(root) || ts.isImportDeclaration(root)) return nodes;
+  nodes.push(root);
+  ts.forEachChild(root, (child) => void listNodes(child, nodes));
+  return nodes;
+}
 
 export const lineOf = (node: ts.Node, position = node.getStart()): number =>
   node.getSourceFile().getLineAndCharacterOfPosition(position).line + 1;
-
-const { Block, CaseClause, CatchClause, ForInStatement, ForOfStatement, ForStatement } = ts.SyntaxKind;
-const SCOPES = new Set([Block, CaseClause, CatchClause, ForInStatement, ForOfStatement, ForStatement]);
-
-/** Null for a global, a class, and a name of a package. */
-export function declarationOf(sources: Sources, name: ts.Identifier): Declaration | null {
-  for (let scope: ts.Node | undefined = name.parent; scope !== undefined; scope = scope.parent) {
-    if (ts.isSourceFile(scope)) return inFile(sources, scope, name.text);
-    const found =
-      SCOPES.has(scope.kind) || ts.isFunctionLike(scope) ? collectDeclarations(scope).get(name.text) : undefined;
-    if (found !== undefined) return found;
-  }
-  return null;
-}
-
-const resolved = new WeakMap<ts.SourceFile, Map<string, Declaration | null>>();
-
-function inFile(sources: Sources, file: ts.SourceFile, name: string): Declaration | null {
-  const names = resolved.get(file) ?? new Map<string, Declaration | null>();
-  if (!names.has(name)) resolved.set(file, names.set(name, searchFile(sources, file, name)));
-  return names.get(name) ?? null;
-}
-
-function searchFile(sources: Sources, file: ts.SourceFile, name: string): Declaration | null {
-  const own = collectDeclarations(file).get(name);
-  if (own !== undefined) return own;
-  for (const statement of file.statements) {
-    if (!ts.isImportDeclaration(statement) && !ts.isExportDeclaration(statement)) continue;
-    const list = ts.isImportDeclaration(statement) ? statement.importClause?.namedBindings : statement.exportClause;
-    const from = statement.moduleSpecifier;
-    if (list === undefined || !('elements' in list) || from === undefined || !ts.isStringLiteral(from)) continue;
-    const entry = list.elements.find((element) => element.name.text === name);
-    if (entry === undefined) continue;
-    const other = sources.get(posix.join(posix.dirname(file.fileName), from.text));
-    return other === undefined ? null : inFile(sources, other, (entry.propertyName ?? entry.name).text);
-  }
-  return null;
-}
-
-const known = new WeakMap<ts.Node, ReadonlyMap<string, Declaration>>();
-
-function collectDeclarations(scope: ts.Node): ReadonlyMap<string, Declaration> {
-  const names = known.get(scope) ?? new Map(declaredIn(scope).flatMap(namesIn));
-  known.set(scope, names);
-  return names;
-}
-
-function declaredIn(scope: ts.Node): readonly Declaration[] {
-  if (ts.isFunctionLike(scope)) return scope.parameters;
-  if (ts.isCatchClause(scope)) return scope.variableDeclaration === undefined ? [] : [scope.variableDeclaration];
-  if (ts.isForOfStatement(scope) || ts.isForInStatement(scope) || ts.isForStatement(scope))
-    return scope.initializer && ts.isVariableDeclarationList(scope.initializer) ? scope.initializer.declarations : [];
-  if (!ts.isBlock(scope) && !ts.isSourceFile(scope) && !ts.isCaseClause(scope)) return [];
-  return scope.statements.flatMap((statement): readonly Declaration[] => {
-    if (ts.isVariableStatement(statement)) return statement.declarationList.declarations;
-    return ts.isFunctionDeclaration(statement) ? [statement] : [];
-  });
-}
-
-function namesIn(declaration: Declaration): [string, Declaration][] {
-  const { name } = declaration;
-  if (name === undefined) return [];
-  if (ts.isIdentifier(name)) return [[name.text, declaration]];
-  return [...name.elements].filter(ts.isBindingElement).flatMap(namesIn);
-}

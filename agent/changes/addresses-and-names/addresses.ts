@@ -312,6 +312,7 @@ interface Readdressing {
  * another link carries the ring. Corosync can only remove a link and add it again (measured on 3.1.7: a reload refuses a
  * changed address).
  */
+// shellcheck allow unquoted words: wordsOf() has quoted them.
 function byWayOf(spare: number, { present, after, link, words, isBundled }: Readdressing): Result<Path, string> {
   const port = portOf(present, link);
   const old = new Set(model(parse(present)).nodelist.flatMap(({ addresses }) => addresses.map((one) => one.address)));

@@ -328,8 +328,8 @@ function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMetho
       id: 'install',
       title: 'Back up corosync.conf as corosync.conf.bak and install the new file on all nodes',
       command:
-        `editor ${quote(mount)}/corosync.conf.new && cp ${quote(mount)}/corosync.conf ${quote(mount)}/corosync.conf.bak && ` +
-        `mv ${quote(mount)}/corosync.conf.new ${quote(mount)}/corosync.conf && cp ${quote(mount)}/corosync.conf ${quote(conf)}`,
+        `editor ${quote(mount)}/corosync.conf.new && cp ${quote(mount)}/corosync.conf ${quote(mount)}/corosync.conf.bak` +
+        ` && mv ${quote(mount)}/corosync.conf.new ${quote(mount)}/corosync.conf && cp ${quote(mount)}/corosync.conf ${quote(conf)}`,
     },
     { id: 'load', ...load },
   ];

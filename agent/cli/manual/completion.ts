@@ -19,6 +19,8 @@ const FILES = 'FILES';
 
 const GUEST_FOLDERS: Readonly<Record<string, string>> = { qm: 'qemu-server', qmrestore: 'qemu-server', pct: 'lxc' };
 
+// shellcheck allow syntax: The names of the functions and the branches of the tables are values.
+// shellcheck allow unquoted name places: They are the names of our own commands.
 export function completionScript(program: Command, shell: Shell): string {
   const name = program.name();
   const commands = commandsOf(program, name);
@@ -68,14 +70,13 @@ function commandsOf(command: Command, place: string): PlacedCommand[] {
   return [{ command, place }, ...command.commands.flatMap((below) => commandsOf(below, `${place} ${below.name()}`))];
 }
 
-// shellcheck allow unquoted values: They are the names of our own commands and options.
 function argumentsOf(program: string, command: Command): string {
   const below = new Help().visibleCommands(command).map((one) => one.name());
   const values = command.registeredArguments.map((one) => valuesOf(program, one.name(), one.argChoices));
   return [...below, ...values].filter((word) => word !== '').join(' ');
 }
 
-// shellcheck allow unquoted program choices: They are the names of our own commands and options.
+// shellcheck allow SC2046: These stand between double quotes.
 function valuesOf(program: string, name: string, choices: readonly string[] | undefined): string {
   if (choices !== undefined) return choices.join(' ');
   if (name === 'file') return FILES;

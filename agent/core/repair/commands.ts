@@ -25,6 +25,7 @@ const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
 /** Pacemaker elects a DC after dc-deadtime, 20 s by default. */
 const WAIT_S = 90;
 
+// shellcheck allow unquoted unit: It is one of our own names.
 export function controlUnit(verb: 'start' | 'stop', unit: string, usesSystemd: boolean): string {
   if (!usesSystemd)
     return `service ${unit} ${verb} </dev/null >/dev/null 2>&1 || { echo '${unit} did not ${verb}.'; exit 1; }`;
@@ -97,7 +98,7 @@ fi
   return `umask 077
 mkdir -p ${directory} && cd ${directory} || exit
 save() { [ ! -e "$2" ] || [ -e "$1" ] || { cat "$2" > partial && sync partial && mv partial "$1"; }; }
-${files.map(([name = '', path = '']) => `save ${name} ${quote(root + path)} || exit\n`).join('')}${kind === 'proxmox' ? database : ''}echo Saved in ${directory}`;
+${files.map(([name = '', path = '']) => `save ${quote(name)} ${quote(root + path)} || exit\n`).join('')}${kind === 'proxmox' ? database : ''}echo Saved in ${directory}`;
 }
 
 export function formatCommand(action: RepairAction, node: RepairHost, context: CommandContext): string {

@@ -9,6 +9,7 @@ export const COMMAND_PREAMBLE = 'export PATH="$PATH:/usr/local/sbin:/usr/sbin:/s
 
 const comment = (text: string): string => `# ${text.replace(/\s+/g, ' ')}`;
 
+// shellcheck allow unquoted end: It has only letters and underscores.
 function formatRun({ command, where }: Pick<RepairStep, 'command' | 'where'>): string {
   let end = 'END';
   while (command.includes(end)) end += '_';
@@ -26,6 +27,7 @@ function formatStep(step: RepairStep, index: number): string {
 const RUN_STEPS_SCRIPT = readScript('run-steps.sh', import.meta.url);
 
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
+// shellcheck allow syntax: Each of the cases is a part of a command.
 export function formatScript(
   clusterName: string,
   { confirmations, notes, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'notes' | 'steps' | 'warnings'>,

@@ -45,13 +45,7 @@ const SHARED_FILES = [
   'var/lib/pcsd/known-hosts var/lib/pcsd/pcs_settings.conf etc/csync2/csync2.cfg etc/csync2/key_hagroup etc/crm/crm.conf',
 ].join(' ');
 
-/** Prints a line with the enabled units, and a line with the archive. */
-const PACK_FILES = `for unit in sbd pcsd csync2.socket; do ! systemctl is-enabled --quiet $unit 2>/dev/null || printf '%s ' $unit; done
-echo
-set --
-for path in ${SHARED_FILES}; do [ ! -e "/$path" ] || set -- "$@" "$path"; done
-[ $# = 0 ] || tar -C / -cf - "$@" | base64 -w 0
-echo`;
+const PACK_FILES = withValues(readScript('pack-files.sh', import.meta.url), { shared_files: SHARED_FILES });
 
 const UNPACK_FILES_SCRIPT = readScript('unpack-files.sh', import.meta.url);
 

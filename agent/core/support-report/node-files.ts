@@ -56,6 +56,7 @@ export interface NodeFiles {
 
 const PRINT_FILES_SCRIPT = readScript('print-files.sh', import.meta.url);
 
+// shellcheck allow unquoted paths: They are our own patterns.
 const printing = (paths: string, mark: string): string =>
   withValues(`set -- ${paths.replace(/\s+/g, ' ')}\n${PRINT_FILES_SCRIPT}`, {
     file_mark: mark,

@@ -13,7 +13,7 @@ export interface Question {
   /** A shell that stays open runs it itself, which saves the processes of a time limit. It must neither block nor exit. */
   readonly isInline?: true;
   /**
-   * For a command that mostly sleeps: the name of a later question. `askOverlapping` runs this command in the background, and waits
+   * For a command that mostly sleeps: the name of a later question. `askScript` runs this command in the background, and waits
    * for it before it starts that later question.
    */
   readonly endsBefore?: string;
@@ -46,8 +46,7 @@ export const readFile = (path: string): string => ifExists(path, 'cat "$file"');
  * Prepares a shell for `askLine`. `mark` is a word that no answer contains.
  * @param seconds how long each question may take
  */
-// shellcheck allow SC2030: A caller may run several scripts, each in a subshell.
-// shellcheck allow SC2031: The same reason.
+// shellcheck allow unquoted mark: The callers make it of letters, digits and equals signs.
 export const askPreamble = (mark: string, seconds: number): string =>
   [
     // An account's PATH may leave out the sbin directories; the tools' words are read in English.
@@ -58,13 +57,12 @@ export const askPreamble = (mark: string, seconds: number): string =>
     '',
   ].join('\n');
 
-// shellcheck allow SC2030: A subshell keeps the limit of one question from the others.
-// shellcheck allow SC2031 limit: The same reason.
 export function askLine({ name, command, seconds }: Question): string {
   const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
   return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
 }
 
+// shellcheck allow syntax: The lines of the questions end with a line end.
 function askLines(questions: readonly Question[]): string {
   const first = questions.findIndex(({ endsBefore }) => endsBefore !== undefined);
   const sleeper = questions[first];
@@ -80,13 +78,6 @@ ${linesOf(end)}`;
 }
 
 export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
-  `${askPreamble(mark, seconds)}${questions.map((question) => askLine(question)).join('')}exit 0\n`;
-
-/**
- * Like `askScript`, but runs a question that has `endsBefore` in the background. The two are separate functions because
- * `npm run check:shell` can extract the commands from a call of `askScript`, but not from this one.
- */
-export const askOverlapping = (questions: readonly Question[], mark: string, seconds: number): string =>
   `${askPreamble(mark, seconds)}${askLines(questions)}exit 0\n`;
 
 /** The answers by name. A question whose answer did not come whole has none. */

@@ -48,7 +48,6 @@ export function readByHand(word: string): string | null {
  * apt calls this hook with its lock held, just before dpkg, so no other program can change the steps after the check. Version 2 of the
  * protocol has the settings, an empty line, and then `NAME OLD < NEW ACTION` for each step (apt.conf(5), Pre-Install-Pkgs).
  */
-// shellcheck allow undefined RINGMASTER_UPDATE: The script that runs apt exports it.
 const CHECK = `${APT_SHELL}
 awk 'steps && $5 == "**REMOVE**" { print "Remv", $1 }
   steps && $5 !~ /^[*][*]/ { print "Inst", $1, ($2 == "-" ? "" : "[" $2 "]"), "(" $4 }

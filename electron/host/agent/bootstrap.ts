@@ -244,6 +244,7 @@ export function whyUnsupported(found: InstalledAgent, bundled: readonly string[]
 }
 
 /** Uploads one archive, verifies its hash on the host, unpacks it, and renames it into place. */
+// shellcheck allow unquoted home: The caller has quoted it.
 async function upload(
   connection: SshConnection,
   source: string,

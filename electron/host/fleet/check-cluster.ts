@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { checkUp, listNews, type ExaminedNode } from '../../../agent/core/health/full-check/checkup.ts';
 import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
-import { askOverlapping, readSections, textOf, type Question } from '../../../agent/core/tool-output/sections.ts';
+import { askScript, readSections, textOf, type Question } from '../../../agent/core/tool-output/sections.ts';
 import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/os/ask-node.ts';
 import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/read-host/full-check/questions.ts';
 import { withOnDemandFacts } from '../../../agent/core/read-host/full-check/read-answers.ts';
@@ -146,7 +146,7 @@ async function askWatched(
       clock.noteQuestion();
       clock.noteAnswer(textOf(await watcher.ask([CLOCK]), CLOCK.name) ?? '');
     }
-    const { stdout } = await watcher.exec(askOverlapping(questions, mark, QUESTION_S));
+    const { stdout } = await watcher.exec(askScript(questions, mark, QUESTION_S));
     return ok({ answers: readSections(stdout, mark), clock: clock.result() });
   } catch (error) {
     return err(messageOf(error));

@@ -12,6 +12,7 @@ export function listSshArguments({ address, identityFile, jump = '', port, user 
 }
 
 /** `command` stands between double quotes, and runs as root. The variable SSH replaces the program. */
+// shellcheck allow SC2086: SSH may have options.
 // shellcheck allow undefined SSH: The administrator may set it.
 export const formatSshCommand = ({ entry, ssh }: RemoteHost, command: string, options = ''): string =>
   `\${SSH:-ssh}${options} ${quoteAll(listSshArguments(entry))} "${ssh?.usesSudo === true ? 'sudo ' : ''}${command}"`;

@@ -67,7 +67,6 @@ class Lane {
   }
 }
 
-// shellcheck allow undefined ask limit run_job follow_quorum: The session has begun with the preamble and session.sh.
 export class ShellSession {
   readonly #mark = `=${randomBytes(12).toString('hex')}=`;
   readonly #shell: OpenedCommand;

@@ -15,7 +15,6 @@ const MAX_WORDS = 2000;
 const LAST_WORDS_WITHIN_MS = 200;
 
 /** The user's shell runs the command, as with ssh(1). */
-// shellcheck allow unquoted command: It is the user's own ProxyCommand.
 export function runProxyCommand(command: string): ProxyCommand {
   const line = process.platform === 'win32' ? command : `exec ${command}`;
   const { child, end } = startUserCommand(process.env['SHELL'] ?? '/bin/sh', line);

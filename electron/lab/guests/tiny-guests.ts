@@ -117,7 +117,6 @@ ${confScript(`nodes/${node}/lxc/${vmid}.conf`, [
 }
 
 /** Writes a file of the tree. */
-// shellcheck allow unquoted lines: They are the text of a here-document.
 export const confScript = (path: string, lines: readonly string[]): string => `mkdir -p /etc/pve/${quote(dirname(path))}
 cat > /etc/pve/${quote(path)} << 'END'
 ${lines.join('\n')}

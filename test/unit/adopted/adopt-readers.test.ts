@@ -25,7 +25,7 @@ import {
   packageVersions,
   proxmoxVersion,
 } from '../../../agent/core/health/observation/versions.ts';
-import { askOverlapping, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
+import { askScript, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
 import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
 import { observe } from './recorded-cluster.ts';
 
@@ -257,7 +257,7 @@ describe('answers of a host', () => {
       { name: 'b', command: `echo b1; touch b; ${waitFor('a')}; echo b2` },
       { name: 'c', command: 'echo c' },
     ];
-    const printed = execFileSync('sh', ['-c', askOverlapping(questions, '=m=', 20)], { cwd, encoding: 'utf8' });
+    const printed = execFileSync('sh', ['-c', askScript(questions, '=m=', 20)], { cwd, encoding: 'utf8' });
     const texts = questions.map(({ name }) => textOf(readSections(printed, '=m='), name));
     assert.deepEqual(texts, ['a\n', 'b1\nb2\n', 'c\n']);
   });

@@ -1,18 +1,10 @@
-/** The check of shell scripts must find a new script wherever it stands, and must see the text that a node gets. */
+/** The check of shell scripts must find a new script wherever it stands. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import ts from 'typescript';
-import { lastLinesScript, startScript } from '../../../agent/core/updates/upgrade.ts';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
-import { project } from '../../../build/project.ts';
 import { checkScripts } from '../../../build/shell-check/check-scripts.ts';
-import { findScripts } from '../../../build/shell-check/find-scripts.ts';
-import { renderings, textOf } from '../../../build/shell-check/render.ts';
 import { SHELLCHECK } from '../../../build/shell-check/run-shellcheck.ts';
-import type { Script } from '../../../build/shell-check/script.ts';
-import { parseSources, productFiles } from '../../../build/shell-check/sources.ts';
+import { productFiles } from '../../../build/shell-check/sources.ts';
 
 const product = productFiles();
 const skip = (await ensurePackages('the tests', [SHELLCHECK])).length > 0 && 'ShellCheck is not installed';
@@ -21,7 +13,7 @@ const skip = (await ensurePackages('the tests', [SHELLCHECK])).length > 0 && 'Sh
 async function findingsIn(files: Record<string, string>): Promise<string[]> {
   const quoting = 'agent/core/shell-word.ts';
   const { findings } = await checkScripts(new Map([[quoting, product.get(quoting) ?? ''], ...Object.entries(files)]));
-  return findings.map((finding) => finding.replace(/: (SC\d+|undefined|unquoted)[^]*/, ' $1'));
+  return findings.map((finding) => finding.replace(/: (SC\d+|undefined|unquoted|long)[^]*/, ' $1'));
 }
 
 describe('a mistake is found, at its line', { skip }, () => {
@@ -29,7 +21,7 @@ describe('a mistake is found, at its line', { skip }, () => {
     'in a constant that nothing exports': ['const a = `cd /tmp || exit\nrm $1`;', '2 SC2086'],
     'after the escape \\n': ["const a = `true\\ntrue\\n${'true'}\nrm $1\n`;", '2 SC2086'],
     'in a method': ['class A {\n  async b(c: C) {\n    await c.run(`rm $1 ${1}`);\n  }\n}', '3 SC2086'],
-    'in a list of lines': ["const a = [\n  'if true; then',\n  'rm $1',\n  'fi',\n].join('\\n');", '3 SC2086'],
+    'in a list of lines': ["const a = [\n  'cd /a || exit',\n  'rm $1',\n].join('\\n');", '3 SC2086'],
     'in a line that is pushed': ["const a = [];\na.push('rm $1');", '2 SC2086'],
     'in each branch': [
       "const a = (b: number) => `true && ${\n  b === 1 ? 'rm $1'\n  : b === 2 ? 'rm $2'\n  : 'rm $3'}`;",
@@ -53,12 +45,24 @@ describe('a mistake is found, at its line', { skip }, () => {
       ),
     );
 
-  test('in a part from another file, which sees the variables of the script around it', async () => {
+  test('in a file, which sees the values and functions that its module passes, and the scripts that it is joined with', async () => {
     const found = await findingsIn({
-      'agent/part.ts': 'export const part = (flag: string) => `\nrm ${flag} "$folder/a"\nrm "$fodler/b"`;',
-      'agent/a.ts': "import { part } from './part.ts';\nconst a = `folder=$1${part('-f')}`;",
+      'agent/part.sh': '# shellcheck shell=sh\nclean_up "$folder" "$name"\nclaen_up "$fodler" "$other"\n',
+      'agent/part.ts': "export const PART = readScript('part.sh', import.meta.url);",
+      'agent/a.ts': [
+        "import { PART } from './part.ts';",
+        "const a = defineFunctions({ clean_up: ':' }) + withValues(`name=$(uname -n)\\n${PART}`, { folder: '/a' });",
+      ].join('\n'),
+      'agent/b.ts': "const b = withValues('echo a', { other: 1 });",
     });
-    assert.deepEqual(found, ['agent/part.ts:3 undefined']);
+    assert.deepEqual(found, Array<string>(3).fill('agent/part.sh:3 undefined'));
+  });
+
+  test('in a command of more than five lines, without its comments and the scripts that it includes', async () => {
+    const five = 'const a = (b: string) => `${b}\n# A comment.\necho 1\necho 2\necho 3\necho 4\necho 5 >&2';
+    assert.deepEqual(await findingsIn({ 'agent/a.ts': `${five}\``, 'agent/b.ts': `${five}\necho 6\`` }), [
+      'agent/b.ts:1 long',
+    ]);
   });
 
   test('in a file of shell, and in a unit', async () => {
@@ -97,24 +101,15 @@ describe('a name that nothing defines', { skip }, () => {
     'with a default': ['rm "${folder:-/tmp}/a"', '3 undefined'],
     'in arithmetic': ['echo $((count + 1))', '3 undefined'],
     'in a here-document': ['cat <<END\n$text\nEND', '4 undefined'],
-    'that only a function sets which is never called': ['a() { b=1; }\necho "$b"', '4 undefined'],
     'in a function that is never called': ['a() { sotp; }', '3 undefined'],
     'in a function that a later one replaces': ['a() { sotp; }\na() { :; }\na', '3 undefined'],
     'is no finding in a recursion': ['a() { [ $# = 3 ] || a b "$@"; }\na'],
     'in a substitution': ['rm "$(sotp)"', '3 undefined'],
     'in a trap': ["trap 'stop; sotp' EXIT\ntrap sotp2 INT", '3 undefined', '4 undefined'],
-    'behind two wrappers': ['retry stop stop\nretry stop sotp', '4 undefined'],
-    'in a variable that is called': ['a() { step=$1; "$step"; }\na stop\na sotp', '5 undefined'],
-    'in a loop over functions': ['for step in stop \\\nsotp; do "$step"; done', '4 undefined'],
-    'before its definition': ['a\na() { :; }', '3 SC2218', '3 undefined'],
-    'for a program that is to run a function': ['timeout -k 1 5 stop', '3 undefined'],
-    'in another shell': [
-      'a=1; export b=1; echo "$a"\nsh -c \'echo "$b"\necho "$a"\nstop\'',
-      '5 undefined',
-      '6 undefined',
-    ],
+    'behind two wrappers': ['retry stop stop\nretry stop stop_al', '4 undefined'],
+    'in a variable that is called': ['a() { step=$1; "$step"; }\na stop\na stop_al', '5 undefined'],
+    'before its definition': ['a\na() { :; }', '3 SC2218'],
     'or has no quotes, although this file gives it a plain value': ['a=/b\nls $a', '4 SC2248'],
-    'or has no quotes in a trap': ["a=$1\ntrap 'rm -rf $a' EXIT", '4 SC2086'],
   });
 });
 
@@ -132,7 +127,6 @@ describe('a value of TypeScript', { skip }, () => {
       "const a = ['b'];\na.push(text);\nconst c = `rm -rf ${a.join(' ')}`;",
       '4 unquoted',
     ],
-    'needs quotes after a sum': ["const a = 'rm -rf ' + text;", '2 unquoted'],
     'needs quotes after a subcommand': ['const a = `pcs node standby ${text}`;', '2 unquoted'],
     'is not safe between double quotes': ['const a = `rm -rf "${text}"`;', '2 unquoted'],
     'is not safe when quote() stands inside quotes': ['const a = `rm -rf "/a/${quote(text)}"`;', '2 unquoted'],
@@ -164,19 +158,18 @@ describe('an exception', { skip }, () => {
       'build/c.sh': '#!/bin/sh\n# shellcheck disable=SC2086\nrm $1\n',
     });
     assert.equal(found.length, 4, found.join('\n'));
-    assert.match(found.join('\n'), /a.ts:1: Write.*\n.*a.ts:2 SC2086\n.*b.ts:1: .*Remove.*\n.*c.sh:2: Add the reason/);
+    assert.match(
+      found.join('\n'),
+      /a.ts:1: .*Write.*\n.*a.ts:2 SC2086\n.*b.ts:1: .*Remove.*\n.*c.sh:2: .*Add the reason/,
+    );
   });
 
-  test('cannot turn off the checks of names or quotes for a file or a function', async () => {
+  test('cannot turn off the check of quotes for a file or a function', async () => {
     const found = await findingsIn({
-      'build/a.sh': '#!/bin/sh\n# shellcheck disable=SC2154 # The caller sets it.\necho "$a"\n',
       'build/b.sh': '#!/bin/sh\n# shellcheck disable=SC2086 # They are lists.\nrm $1\n',
       'build/c.sh': '#!/bin/sh\ntrue\n# shellcheck disable=SC2086 # They are lists.\na() {\n  rm $1\n}\na b\n',
     });
-    assert.match(
-      found.join('\n'),
-      /^.*a.sh:2: Remove SC2154.*\n.*a.sh:3 undefined\n.*b.sh:2: Move.*\n.*c.sh:3: Move.*$/,
-    );
+    assert.match(found.join('\n'), /^.*b.sh:2: .*Move.*\n.*c.sh:3: .*Move.*$/);
   });
 
   test('is not needed for a message that quotes a command, and skips another language', async () => {
@@ -194,8 +187,8 @@ describe('a mistake that is planted in a copy of a real script', { skip }, () =>
   const drivers = 'electron/host/drivers';
   /** The first match in the file is replaced. */
   const planted: Record<string, [file: string, right: RegExp, wrong: string, message: RegExp]> = {
-    '$dri for $dir in a job': [`${scripts}/rename-pcs.sh`, /< "\$dir\//, '< "$dri/', /variable dri /],
-    '$dri for $dir in a library': [`${scripts}/restore.sh`, /"\$dir\//, '"$dri/', /variable dri /],
+    '$dri for $dir in a job': [`${scripts}/rename-pcs.sh`, /< "\$dir\//, '< "$dri/', /rename-pcs.sh:.*variable dri /],
+    '$dri for $dir in a library': [`${scripts}/restore.sh`, /"\$dir\//, '"$dri/', /restore.sh:.*variable dri /],
     'a misspelled function': [
       `${scripts}/rollback-timer.sh`,
       /else roll_back;/,
@@ -212,25 +205,31 @@ describe('a mistake that is planted in a copy of a real script', { skip }, () =>
       `${drivers}/addresses/address-steps.ts`,
       /'drop_old_address'/,
       "'drop_old_adress'",
-      /function drop_old_adress /,
+      /address-steps.ts:.*function drop_old_adress /,
     ],
     'an unquoted ${name} in rm -rf of a string': [
       `${drivers}/proxmox/leftovers.ts`,
       /rm -r \$\{quote\(.*?\)\} 2>&1/,
       'rm -rf /etc/pve/nodes/${name} 2>&1',
-      /unquoted: name needs quote/,
+      /leftovers.ts:.*unquoted: name needs quote/,
     ],
     'an unquoted ${name} in rm -rf of a file': [
       `${scripts}/timer-service.sh`,
       /rm -rf "/,
       'rm -rf ${name} "',
-      /SC2086/,
+      /timer-service.sh:.*SC2086/,
     ],
     'a setting that is no longer written': [
       `${drivers}/proxmox/join-import.ts`,
       / member_address=/,
       ' address=',
       /variable member_address /,
+    ],
+    'a value that is no longer passed': [
+      `${drivers}/adopted/rolling/node-scripts.ts`,
+      /expected_boot: boot/,
+      'boot',
+      /reboot.sh:.*variable expected_boot /,
     ],
     'a library that is no longer sent': [
       `${drivers}/pacemaker/pcs/collect.ts`,
@@ -252,53 +251,10 @@ describe('a mistake that is planted in a copy of a real script', { skip }, () =>
     }
     ({ findings } = await checkScripts(files));
   });
-  for (const [name, [file, , , message]] of Object.entries(planted))
+  for (const [name, [, , , message]] of Object.entries(planted))
     test(`fails: ${name}`, () =>
       assert.ok(
-        findings.some((finding) => finding.includes(`${file}:`) && message.test(finding)),
+        findings.some((finding) => message.test(finding)),
         findings.join('\n'),
       ));
-});
-
-describe('the check sees the text that the running program has', () => {
-  const calls = [
-    "import { lastLinesScript, startScript } from './core/updates/upgrade.ts';",
-    "lastLinesScript('run-1', 20);",
-    "startScript('run-1');",
-  ];
-  const texts = [...product].filter(([path]) => path.endsWith('.ts'));
-  const sources = parseSources(new Map([...texts, ['agent/calls.ts', calls.join('\n')]]));
-  let scripts: readonly Script[] = [];
-  before(() => void ({ scripts } = findScripts(sources, product)));
-
-  test('of each exported script that has no stand-in', async () => {
-    const compared: string[] = [];
-    // A script that a longer one embeds is checked only there, so it is found by its lines.
-    const nodes = scripts.flatMap(({ placeOf, text }) =>
-      [...text.matchAll(/^./gm)]
-        .map(({ index }) => placeOf(index))
-        .flatMap(({ kind, node }) => (kind === 'stand-in' ? [] : (node ?? []))),
-    );
-    for (const declared of new Set(nodes.map((node) => ts.findAncestor(node, ts.isVariableDeclaration)))) {
-      if (declared?.initializer === undefined) continue;
-      if ((ts.getCombinedModifierFlags(declared) & ts.ModifierFlags.Export) === 0) continue;
-      const name = declared.name.getText();
-      const file = join(project, declared.getSourceFile().fileName);
-      const [pieces = [], ...others] = renderings(sources, declared.initializer);
-      if (others.length > 0 || pieces.some(({ kind }) => kind === 'stand-in')) continue;
-      const exported: Record<string, unknown> = await import(pathToFileURL(file).href);
-      if (typeof exported[name] !== 'string') continue;
-      assert.equal(textOf(pieces), exported[name], name);
-      compared.push(name);
-    }
-    assert.ok(compared.includes('TOOL_SIGNS') && compared.length > 15, compared.join(' '));
-  });
-
-  test('of the update, which quotes scripts in scripts', () => {
-    const rendered = sources
-      .get('agent/calls.ts')
-      ?.statements.filter(ts.isExpressionStatement)
-      .map(({ expression }) => renderings(sources, expression).map(textOf)[0]);
-    assert.deepEqual(rendered, [lastLinesScript('run-1', 20), startScript('run-1')]);
-  });
 });

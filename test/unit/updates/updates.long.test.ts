@@ -17,7 +17,7 @@ import { askWork, gateFindings } from '../../../agent/core/may-stop/gates/list.t
 import { questionsFor } from '../../../agent/core/read-host/full-check/questions.ts';
 import type { Result } from '../../../agent/core/result.ts';
 import { actByShell } from '../../../agent/core/rolling/scripts.ts';
-import { askOverlapping, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
+import { askScript, readSections, textOf } from '../../../agent/core/tool-output/sections.ts';
 import { readPending } from '../../../agent/core/updates/corosync-builds.ts';
 import { APT_SHELL, MANAGER_SHELL, readRefusal } from '../../../agent/core/updates/node-shell.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../../../agent/core/updates/refresh.ts';
@@ -137,7 +137,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const conf = readFileSync(join(node.root, 'etc/corosync/corosync.conf'), 'utf8');
     const ofHealthCheck = questionsFor({ node: self, members: [self], hasAgent: false, usesCorosync: true, conf });
     const asked = ofHealthCheck.filter(({ name }) => name === 'pending-corosync');
-    const answer = textOf(readSections(await shell(askOverlapping(asked, '=m=', 6)), '=m='), 'pending-corosync');
+    const answer = textOf(readSections(await shell(askScript(asked, '=m=', 6)), '=m='), 'pending-corosync');
     assert.deepEqual(readPending(answer ?? ''), { version: '3.2.0-1', hasUdpu: true, allowsUnencrypted: true });
     assert.equal(await obstacleWith('knet', 'enforce_encryption without_udpu'), null);
     const refusalOf = async (agreed: string) =>

@@ -18,7 +18,7 @@ type Nodes = Pick<Facts, 'nodes'>;
 export const listUnmaskSteps = ({ name, observation }: LiveNode, units: readonly string[]): FixStep[] =>
   units.flatMap((unit) => {
     const boot = valueOf(observation.units)?.[unit]?.boot ?? '';
-    const command = `systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}`;
+    const command = `systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${quote(unit)}`;
     return boot.startsWith('masked') ? { node: name, title: `Unmask ${unit}`, command } : [];
   });
 

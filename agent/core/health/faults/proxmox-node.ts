@@ -1,4 +1,5 @@
 /** The faults of the parts that a Proxmox VE node has for itself: its database, its directory in /etc/pve, and its API services. Pure. */
+import { quote, quoteAll } from '../../shell-word.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { PVE_DATABASE } from '../../tool-output/pve-database.ts';
@@ -122,7 +123,7 @@ const API_STOPPED: Fault = {
       const stopped = Object.entries(API_UNITS).filter(([unit]) => /^(inactive|failed)$/.test(stateOf(unit)));
       const units = stopped.map(([unit]) => unit);
       if (units.length === 0 || isBooting(observation) || valueOf(observation.system)?.isStopping) return [];
-      const command = `systemctl enable --now ${units.join(' ')}`;
+      const command = `systemctl enable --now ${quoteAll(units)}`;
       return {
         message: `${listed(units)} ${isOrAre(units)} not running on ${name}, so ${stopped[0]?.[1]}.`,
         nodes: [name],

@@ -27,7 +27,7 @@ function enableStorage({ content, fault, id, nodes: enabled }: StorageNeed, node
   if (fault === 'content') return `Add the content type ${content} to the storage ${id}.`;
   return {
     text: `Move the volumes to a storage that all nodes have. Or, if ${listed(nodes)} can reach this one, enable it there.`,
-    commands: [`pvesm set ${quote(id)} --nodes ${[...enabled, ...nodes].toSorted().join()}`],
+    commands: [`pvesm set ${quote(id)} --nodes ${quote([...enabled, ...nodes].toSorted().join())}`],
   };
 }
 

@@ -1,4 +1,5 @@
 /** Faults of hosts on which a cluster service is not running, or cannot start. */
+import { quote } from '../../shell-word.ts';
 import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { describeStoreFaults, adviseOnStoreFaults, storeFixOf } from '../node/store-fault.ts';
@@ -387,7 +388,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
             remedy: {
               text: '',
               byHand: `Unmask the service on ${names}.`,
-              commands: [`systemctl unmask ${unit}`, `systemctl unmask --runtime ${unit}`],
+              commands: [`systemctl unmask ${quote(unit)}`, `systemctl unmask --runtime ${quote(unit)}`],
             },
           }),
         ),

@@ -1,8 +1,7 @@
 # shellcheck shell=sh
-# Prints the name of each cluster daemon that runs.
+# Prints the name of Corosync and of each daemon among the arguments, if it runs.
 
-# shellcheck disable=SC2086 # It is a list.
-for pid in $(pidof corosync $daemons); do
+for pid in $(pidof corosync "$@"); do
   read -r name 2>/dev/null < "/proc/$pid/comm" || continue
   [ "$name" != corosync ] || tr '\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' || continue
   [ "$name" != pmxcfs ] || ! grep -qszxE -e '-[df]*l[df]*|--local' "/proc/$pid/cmdline" || echo "$local_pmxcfs"

@@ -52,10 +52,11 @@ export const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_contr
 export const LOCAL_PMXCFS = 'pmxcfs-local';
 
 /** A plan may be running `corosync -t` at the same moment. One pidof finds all daemons, because each call reads all of /proc. */
-const PROCESSES = withValues(readScript('processes.sh', import.meta.url), {
-  daemons: DAEMONS,
-  local_pmxcfs: LOCAL_PMXCFS,
-});
+const PROCESSES = withValues(
+  readScript('processes.sh', import.meta.url),
+  { local_pmxcfs: LOCAL_PMXCFS },
+  DAEMONS.split(' '),
+);
 
 const UNIT_STATES = withValues(readScript('unit-states.sh', import.meta.url), {}, UNITS);
 

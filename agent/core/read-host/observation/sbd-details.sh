@@ -1,13 +1,11 @@
 # shellcheck shell=sh
-# Prints the settings of sbd, its watchdog, and the headers of its disks.
+# Prints the settings of sbd from the files among the arguments, its watchdog, and the headers of its disks.
 
-# shellcheck disable=SC2086 # It is a list.
-settings=$(grep -hs '^[[:space:]]*SBD_' $sbd_files)
+settings=$(grep -hs '^[[:space:]]*SBD_' "$@")
 [ -n "$settings" ] || exit "$no_file"
 setting() { printf '%s\n' "$settings" | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\"'\r"; }
 printf '%s\n' "$settings"
-# shellcheck disable=SC2086 # It is a list.
-grep -ls '^[[:space:]]*SBD_' $sbd_files | sed 's/^/file /'
+grep -ls '^[[:space:]]*SBD_' "$@" | sed 's/^/file /'
 [ ! -d /run/systemd/system ] || echo "start-timeout $(systemctl show --value -p TimeoutStartUSec sbd)"
 watchdog=$(setting SBD_WATCHDOG_DEV)
 [ -c "${watchdog:-/dev/watchdog}" ] || echo "watchdog missing"

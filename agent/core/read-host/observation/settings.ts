@@ -32,7 +32,7 @@ export function readHostSettings(text: string): HostSettings {
 /** "sbd dump" and "sbd list" only read a disk. The watchdog is never opened, because opening arms it. */
 export const SBD_DETAILS =
   defineFunctions({ loads_softdog: LOADS_SOFTDOG }) +
-  withValues(readScript('sbd-details.sh', import.meta.url), { sbd_files: SBD_FILES.join(' '), no_file: NO_FILE });
+  withValues(readScript('sbd-details.sh', import.meta.url), { no_file: NO_FILE }, SBD_FILES);
 
 function readDisk(text: string): SbdDetails['disks'][number] {
   const field = (name: string): string | undefined => new RegExp(`^${name} *: *(\\S+)`, 'm').exec(text)?.[1];

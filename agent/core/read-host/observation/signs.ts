@@ -79,6 +79,7 @@ for file in /sys/fs/fuse/connections/*/waiting; do read -r line 2>/dev/null < "$
 true`,
 };
 
+// shellcheck allow undefined limit: askPreamble() sets it.
 export const PMXCFS_SIGNS: Question = {
   name: 'pmxcfs-signs',
   isInline: true,
@@ -106,6 +107,7 @@ const OLD_COUNTER = /^runtime\.totem\.pg\.mrp\.(srp\.(operational_entered|mcast_
 const listOldCounters = (last: Observation): string[] =>
   [...runningKeysOf(last).keys()].filter((key) => OLD_COUNTER.test(key));
 
+// shellcheck allow undefined limit: askPreamble() sets it.
 function ringSigns(last: Observation): Question {
   const connected = listKnetLinks(last).map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const old = listOldCounters(last);

@@ -106,7 +106,7 @@ function findRaise({ evidence: { kind }, members }: Situation, hasUnseen: boolea
 function formatKeptMark({ node }: Member, kept: Side, { evidence, unseen }: Situation): string[] {
   const ring = engineOf(node)?.ringId;
   if (!ring || kept.state !== 'forced' || evidence.kind === 'agent' || unseen.length === 0) return [];
-  return [`echo ${formatRingId(ring)} > ${quote(node.root + KEPT_FILE)}`];
+  return [`echo ${quote(formatRingId(ring))} > ${quote(node.root + KEPT_FILE)}`];
 }
 
 function listSteps(kept: Side, discarded: readonly Member[], raiseTo: number | null, situation: Situation): Step[] {

@@ -4,7 +4,6 @@ import type { AddressChangePlan, NodePlan } from '../../../../agent/core/changes
 import { setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { spareLink } from '../../../../agent/core/conf/link-edits.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { asVariables } from '../adopted/trial/timer-settings.ts';
 import type { AddressCluster } from './address-cluster.ts';
@@ -86,9 +85,8 @@ export function listTimerFiles(
       .join(';'),
     ...moveVariables(own),
   };
-  const quoted = Object.entries(variables).map(([name, value]) => [name, quote(String(value))] as const);
   return {
-    settings: asVariables(Object.fromEntries(quoted)),
+    settings: asVariables(variables),
     ...listConfFiles(cluster, plan, node.nodeId),
     ...(hosts !== null && { 'hosts.new': hosts }),
     ...(move?.storing.kind === 'edit' && { 'interfaces.new': move.storing.text }),

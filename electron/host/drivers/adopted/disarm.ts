@@ -11,8 +11,10 @@ interface Phase {
   readonly command: string;
 }
 
+// shellcheck allow undefined wait_until_disarmed: TrialHost.runHa() adds ha.sh.
 const WAIT: Phase = { on: 'all', command: `wait_until_disarmed ${DISARM_S}` };
 
+// shellcheck allow undefined stop_ha_service: The same reason.
 const PHASES: Readonly<Record<Disarmed['by'], readonly Phase[]>> = {
   proxmox: [{ on: 'any', command: 'request_disarm' }, WAIT],
   'proxmox-services': [

@@ -98,9 +98,9 @@ async function checkReturn(
 const INSTALL = `${STACK_SHELL}
 new=${CONF}.ringmaster-new
 trap 'rm -f "$new"' EXIT
-cp -p ${CONF} $new && cat > $new || exit 1
-cmp -s $new ${CONF} && exit 0
-check_file $new && sync $new && cp -p ${CONF} ${CONF}.bak && mv $new ${CONF} && sync /etc/corosync`;
+cp -p ${CONF} "$new" && cat > "$new" || exit 1
+cmp -s "$new" ${CONF} && exit 0
+check_file "$new" && sync "$new" && cp -p ${CONF} ${CONF}.bak && mv "$new" ${CONF} && sync /etc/corosync`;
 
 /** The units that would have started at boot. pve-cluster starts Corosync even if that is not enabled. */
 function listBootUnits({ node, survey }: Return): string[] {

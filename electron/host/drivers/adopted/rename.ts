@@ -1,4 +1,5 @@
 /** The parts of a rename that Proxmox VE and Pacemaker share. Their planners add the checks and steps of their own tools. */
+import { readScript } from '../../../../agent/os/read-script.ts';
 import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { findRivalLines, type NodeNames } from '../../../../agent/core/conf/renamed-host.ts';
 import { readFoundLines, type FoundLine } from '../../../../agent/core/changes/rename/name-uses.ts';
@@ -7,7 +8,7 @@ import { HOSTS_FILE } from '../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
-import { quote } from '../../../../agent/core/shell-word.ts';
+import { quote, withValues } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { noSuchNode, type Features } from '../driver.ts';
@@ -41,13 +42,10 @@ export const namesOn = (other: SurveyedNode, node: SurveyedNode, { from, to }: R
   isOnPeer: other !== node,
 });
 
+const TEST_HOST_NAME_SCRIPT = readScript('test-host-name.sh', import.meta.url);
+
 /** hostname(1) runs in a namespace of its own, so the host keeps its name. Prints a sentence for each obstacle. */
-export const formatHostNameTest = (hostname: string): string => `name=${quote(hostname)}
-if ! command -v hostname >/dev/null; then echo 'The program "hostname" is not installed. Install it.'
-elif unshare --uts true 2>/dev/null && ! said=$(unshare --uts hostname "$name" 2>&1); then echo "The host does not accept the name $name ($said). Choose another name."; fi
-for file in /etc /etc/hostname /etc/hosts; do
-  [ ! -e "$file" ] || [ -w "$file" ] || echo "$file is read-only or immutable. Make it writable."
-done`;
+export const formatHostNameTest = (hostname: string): string => withValues(TEST_HOST_NAME_SCRIPT, { name: hostname });
 
 /** Tests the new host name on the node, and against /etc/hosts on all nodes. */
 export async function checkHostName(

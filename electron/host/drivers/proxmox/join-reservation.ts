@@ -1,6 +1,6 @@
 /** The scripts that reserve and release the VMIDs and storage IDs of a joining host on a member (node-scripts/reserve-guests.sh). */
 import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote, quoteAll, withValues } from '../../../../agent/core/shell-word.ts';
 import { NODE_SHELL, RESERVE_GUESTS_SHELL } from '../../node-scripts/scripts.ts';
 import { digestOf } from '../adopted/survey.ts';
 
@@ -31,12 +31,12 @@ interface Reservation {
 /** A failed reservation is released like any other. */
 export function formatMemberScripts({ before, entry, hasFolder, knownKeys, name, paths, texts }: Reservation) {
   const addresses = entry.addresses.map(({ address, link }) => `ring${link}_addr=${address}`);
-  const variables = Object.entries({
+  const variables = withValues('', {
     node: name,
     entry: [`nodeid=${entry.nodeId}`, ...addresses].join(' '),
     known_keys: knownKeys,
     placeholder: formatPlaceholder(name),
-  }).map(([key, value]) => `${key}=${quote(value)}\n`);
+  });
   const write = (action: string, path: string, digest: string, text: string): string => {
     const file = quote(`/etc/pve/${path}`);
     return `printf %s ${quote(text)} | with_lock ${file} ${action} ${file} ${quote(digest)}`;
@@ -55,7 +55,7 @@ export function formatMemberScripts({ before, entry, hasFolder, knownKeys, name,
     `release_guests ${quoteAll(paths)}`,
     `{ is_name_taken || { ${removal.join(' &&\n')}; }; }`,
   ];
-  const head = `${NODE_SHELL}${RESERVE_GUESTS_SHELL}${variables.join('')}`;
+  const head = `${NODE_SHELL}${RESERVE_GUESTS_SHELL}${variables}`;
   // The shell reads the braces whole before it runs them, so a script that was cut off does nothing.
   const format = (commands: readonly string[]): string => `${head}{\n${commands.join(' &&\n')}\n} </dev/null 2>&1\n`;
   return { 'reserve.sh': format(reserve), 'release.sh': format(release) };

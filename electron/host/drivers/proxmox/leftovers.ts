@@ -377,7 +377,7 @@ function folder(node: FormerNode): FoundLeftover[] {
   const script = `cd ${quote(path)} && mkdir -p ${BACKUPS} || exit 1
 copy=${BACKUPS}/${quote(`node-${name}`)}-$(date +%s).tar.gz
 (umask 077; limited 30 tar -czf "$copy" . 2>&1) && durable "$copy" || exit 1
-for one in ${GUEST_FOLDERS.join(' ')}; do [ ! -e $one ] || limited 10 rmdir $one 2>&1 || exit 1; done
+for one in ${GUEST_FOLDERS.join(' ')}; do [ ! -e "$one" ] || limited 10 rmdir "$one" 2>&1 || exit 1; done
 cd / && limited 30 rm -r ${quote(path)} 2>&1 && echo "Its copy is $copy on $(uname -n)."`;
   return [
     {

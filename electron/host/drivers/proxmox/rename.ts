@@ -7,7 +7,7 @@ import { versionOf } from '../../../../agent/core/conf/read-model.ts';
 import { hostnameOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote, quoteAll, withValues } from '../../../../agent/core/shell-word.ts';
 import { NODE_SHELL, RENAME_PROXMOX_SHELL, RENAME_TRACES_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
@@ -74,9 +74,7 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
   };
   const files = {
     'job.sh': `${NODE_SHELL}${RENAME_PROXMOX_SHELL}`,
-    settings: Object.entries(settings)
-      .map(([key, value]) => `${key}=${quote(value)}\n`)
-      .join(''),
+    settings: withValues('', settings),
     'corosync.conf': setConfigVersion(after, (versionOf(survey.present) ?? 0) + 1),
     resources: resources.map(([id]) => `${id}\n`).join(''),
     'shared-edits': formatEdits(uses.edits.filter(isShared)),

@@ -1,5 +1,6 @@
 /** Starts a script on a node that does not depend on the app (node-scripts/job.sh), and follows it across a lost SSH connection. */
 import { randomBytes } from 'node:crypto';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import { fullSentence, type Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import { until } from '../../../../../agent/os/wait.ts';
@@ -59,9 +60,9 @@ export async function followScript(
   directory: string,
   log: Say,
 ): Promise<{ readonly outcome: string; readonly lines: readonly string[] }> {
-  const ask = `[ -e ${directory}/log ] || { echo not-started; exit 0; }
-cat ${directory}/outcome 2>/dev/null || echo running
-cat ${directory}/log`;
+  const ask = `[ -e ${quote(directory)}/log ] || { echo not-started; exit 0; }
+cat ${quote(directory)}/outcome 2>/dev/null || echo running
+cat ${quote(directory)}/log`;
   let outcome = 'running';
   let lines: string[] = [];
   const retryRefusedLogin = retryRefusedLogins(link);
@@ -104,7 +105,7 @@ export async function uploadJob(link: RemoteHost, { directory, files, unit = JOB
     .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
     .join('');
   const script = `umask 077
-mkdir -p ${directory} && cd ${directory} || exit
+mkdir -p ${quote(directory)} && cd ${quote(directory)} || exit
 while read -r name data; do echo "$data" | base64 -d > "$name" || exit; done
 sha256sum --check --strict --quiet sums && durable ./* . ..`;
   await connectTo(link).shell(script, ASK_MS, input);
@@ -113,7 +114,7 @@ sha256sum --check --strict --quiet sums && durable ./* . ..`;
 /** Ends a half-undone job with this mark, once the app has undone the rest. Leaves any other job alone. */
 export const endHalfUndoneJob = (link: RemoteHost, { directory }: NodeJob, mark: string): Promise<string> =>
   connectTo(link).shell(
-    `grep -qsx half-undone ${directory}/outcome || exit 0\n: > ${directory}/mark.${mark} && systemctl start ${UNIT}`,
+    `grep -qsx half-undone ${quote(directory)}/outcome || exit 0\n: > ${quote(directory)}/mark.${mark} && systemctl start ${UNIT}`,
     4 * ASK_MS,
   );
 
@@ -129,10 +130,10 @@ export const listFailures = (lines: readonly string[]): string[] =>
 /** Starts a job that was uploaded, and does not wait for it. */
 export async function startJob(link: RemoteHost, directory: string): Promise<void> {
   const start = `[ ! -e ${UNIT_FILE} ] || { echo 'Another job has not finished.'; exit 1; }
-: > ${directory}/log && cp ${directory}/unit ${UNIT_FILE} && chmod 644 ${UNIT_FILE} &&
+: > ${quote(directory)}/log && cp ${quote(directory)}/unit ${UNIT_FILE} && chmod 644 ${UNIT_FILE} &&
   systemctl --quiet enable ${UNIT} && durable ${UNIT_FILE} /etc/systemd/system /etc/systemd/system/*.wants &&
   systemctl start --no-block ${UNIT} && exit
-systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
+systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${quote(directory)}/log; exit 1`;
   await connectTo(link).shell(start, 4 * ASK_MS);
 }
 
@@ -153,7 +154,7 @@ export async function runJob(link: RemoteHost, { directory }: NodeJob, log: Say,
   if (outcome === 'undone' || outcome === 'half-undone') throw new Error(`${cause} ${undone}`);
   if (outcome === 'stuck') {
     const remains = await runReading(async () =>
-      connectTo(link).shell(`cat ${directory}/remains 2>/dev/null; exit 0`, ASK_MS),
+      connectTo(link).shell(`cat ${quote(directory)}/remains 2>/dev/null; exit 0`, ASK_MS),
     ).catch(() => '');
     const nextStep = `Read ${directory}/log on ${name}, fix the cause, and run there: systemctl start ${UNIT}`;
     throw new OutcomeUnknown([cause, ...remains.split('\n').filter(Boolean), nextStep].join(' '));

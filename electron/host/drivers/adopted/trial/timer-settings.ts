@@ -3,7 +3,7 @@ import type { Method } from '../../../../../agent/core/conf/effects.ts';
 import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
 import type { TimerChange } from '../../../../../agent/core/conf/watchdogs/dependent-timers.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { withValues } from '../../../../../agent/core/shell-word.ts';
 import type { Disarmed } from '../active-ha.ts';
 
 /** The timers that a trial raises on one node. Each node has its own settings of sbd. */
@@ -45,9 +45,7 @@ const LINGER_S = 3600;
 const KEEP_S = 120;
 
 export const asVariables = (values: Readonly<Record<string, string | number>>): string =>
-  Object.entries({ ...values, linger: LINGER_S, keep: KEEP_S })
-    .map(([name, value]) => `${name}=${value}\n`)
-    .join('');
+  withValues('', { ...values, linger: LINGER_S, keep: KEEP_S });
 
 const haVariables = (disarmed: Disarmed | null) => ({
   ha: disarmed?.by ?? '',
@@ -60,7 +58,7 @@ function timerVariables({ changes, oldTimeout }: NodeTimers) {
     new_start_timeout: find('start-timeout')?.toS ?? '',
     new_start_delay: find('start-delay')?.toS ?? '',
     timeout_name: find('fencing-timeout')?.name ?? '',
-    old_timeout: quote(oldTimeout),
+    old_timeout: oldTimeout,
     new_timeout: find('fencing-timeout')?.toS ?? '',
   };
 }
@@ -77,7 +75,7 @@ export const settingsFile = (settings: TimerSettings): string =>
     after: settings.after,
     version: settings.version,
     back_version: settings.backVersion,
-    earlier: `'${settings.earlier.join(' ')}'`,
+    earlier: settings.earlier.join(' '),
     votes: settings.votes,
     grace: settings.graceS,
     membership: settings.membershipS,

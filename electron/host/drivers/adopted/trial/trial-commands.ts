@@ -94,7 +94,8 @@ class Texts {
   }
 }
 
-// shellcheck allow unquoted text: It is a here-document, whose end is not in the text.
+// shellcheck allow syntax: The end of the here-document is chosen here.
+// shellcheck allow unquoted end: It has only letters and underscores.
 function formatPrint(text: string): string {
   if (!text.endsWith('\n')) return `printf %s ${quote(text)}`;
   let end = 'END';
@@ -102,7 +103,6 @@ function formatPrint(text: string): string {
   return `cat <<'${end}'\n${text}${end}`;
 }
 
-// shellcheck allow unquoted parts: The same holds for them as in formatRounds().
 function formatRound({ commands, isWait }: Round, texts: Texts): string {
   const formatInput = ({ files }: RehearsedCommand): string =>
     Object.entries(trimFiles(files, texts))
@@ -128,7 +128,6 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
     .concat('\nfinish');
 }
 
-// shellcheck allow unquoted formatRound: It has only names that Texts has made, and texts from formatPrint().
 function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true): string {
   return rounds
     .map((round, index) => {
@@ -146,6 +145,7 @@ print_new_key() { printf '%s\\n' "$new_key" | base64 -d; }
 
 const RUN_BY_HAND_SCRIPT = readScript('run-by-hand.sh', import.meta.url);
 
+// shellcheck allow syntax: Each of the cases is a part of a command.
 function formatScript(cluster: string, version: number, rehearsal: Rehearsal): string {
   const { apply, countdown, keep, nodes, renew, rollBack } = rehearsal;
   const texts = new Texts(rehearsal);

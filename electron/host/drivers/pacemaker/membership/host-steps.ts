@@ -1,7 +1,8 @@
 /** The steps of a join that run on the new host, whichever tool adds it. */
+import { readScript } from '../../../../../agent/os/read-script.ts';
 import { configVersionOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
+import { quote, quoteAll, withValues } from '../../../../../agent/core/shell-word.ts';
 import { LOCAL_CONF } from '../../../../../agent/core/read-host/observation/questions.ts';
 import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
@@ -75,6 +76,8 @@ export function clearHostSteps(host: TrialHost, enabled: readonly string[]): Hos
   return [stopStackStep(host, `stop-own-${name}`), backup, { ...remove, undo }];
 }
 
+const INSTALL_PACEMAKER_KEY_SCRIPT = readScript('install-pacemaker-key.sh', import.meta.url);
+
 /** The key passes through the app's memory and the host's standard input only. */
 export const copyPacemakerKeyStep = (member: TrialHost, host: TrialHost): HostStep => ({
   id: `pacemaker-key-${host.name}`,
@@ -83,13 +86,7 @@ export const copyPacemakerKeyStep = (member: TrialHost, host: TrialHost): HostSt
   command: `scp -p ${quote(member.name)}:${PACEMAKER_KEY} ${PACEMAKER_KEY}`,
   async run() {
     const key = await member.shell(`base64 ${PACEMAKER_KEY}`, STEP_MS);
-    const script = `set -e
-umask 077
-[ -d /etc/pacemaker ] || install -d -m 750 -g haclient /etc/pacemaker
-base64 -d > ${PACEMAKER_KEY}.new
-chown hacluster:haclient ${PACEMAKER_KEY}.new
-chmod 400 ${PACEMAKER_KEY}.new
-mv -f ${PACEMAKER_KEY}.new ${PACEMAKER_KEY}`;
+    const script = withValues(INSTALL_PACEMAKER_KEY_SCRIPT, { key_file: PACEMAKER_KEY });
     await host.shell(script, STEP_MS, `${key}\n`);
   },
 });

@@ -2,6 +2,7 @@
  * Removes nodes from a cluster that has neither pcs nor crmsh. The nodes stop first. Then the others load a file without
  * them, under their rollback timers.
  */
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { err, type Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
@@ -103,7 +104,7 @@ export function stopNodeStep(host: TrialHost, { startDelayMs, staying }: Restart
           host,
           staying.map((node) => node.host),
         );
-        const script = `for unit in ${running.join(' ')}; do start_and_check "$unit" ${120 + Math.ceil(startDelayMs / 1000)} || exit; done`;
+        const script = `for unit in ${quoteAll(running)}; do start_and_check "$unit" ${120 + Math.ceil(startDelayMs / 1000)} || exit; done`;
         await host.shell(`${MEMBERSHIP_SHELL}\n${script}`, START_MS + startDelayMs);
       },
     },

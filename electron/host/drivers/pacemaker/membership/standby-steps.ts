@@ -76,7 +76,7 @@ export function formatHold(name: string, nodeId: number, scopes = ['constraints'
   };
   return Object.entries(entries)
     .filter(([scope]) => scopes.includes(scope))
-    .map(([scope, xml]) => `cibadmin --modify --allow-create --scope ${scope} --xml-text ${quote(xml)}`)
+    .map(([scope, xml]) => `cibadmin --modify --allow-create --scope ${quote(scope)} --xml-text ${quote(xml)}`)
     .join(' &&\n');
 }
 
