@@ -108,6 +108,10 @@ async function play(desk: Desk, site: DemoSite, seed: number): Promise<void> {
   if (seed % 6 === 0) await shrinkToPair(desk, site);
   const nodes = readCluster(desk).members.map(({ name }) => name);
 
+  if (seed % 13 === 0 && readCluster(desk).adopted !== null) {
+    log('! HA is disarmed');
+    await api.pauseHa(readCluster(desk).id, true);
+  }
   const isSplit = seed % 7 === 0;
   if (isSplit) await splitBrain(desk, nodes);
   else if (chance.happens(0.3)) await beginChange(desk);

@@ -59,6 +59,8 @@ const READS: readonly Rule[] = [
   [/^print_network$/m, ({ cluster, server }) => formatAddressFacts(cluster, server)],
   [/^print_uses /m, () => ''],
   [/^probe_node\(\)/m, () => ''],
+  // The app pings only nodes that do not respond over SSH, and in the model these are off.
+  [/^\{ limited 5 ping /m, () => ''],
   [/^echo "ring \$members"/m, probe],
   [/^resolve\(\) \{/m, ({ server }) => server.addresses.map((address) => `origin ${address} file\n`).join('')],
   [/^if rollback_timer_runs; then echo 'another change/m, () => ''],
@@ -192,6 +194,8 @@ const CHANGES: readonly Rule[] = [
   [/-ge (\d+) \] && exit 0[^]*\$hold_file\.lifted/, liftHold],
   [/^\(rm -f \S+ringmaster-hold /m, ({ server }) => void (server.hold = null)],
   [/^read -r other$|^sqlite3 db 'SELECT version/m, () => ''],
+  // The model freezes guests only while HA is disarmed.
+  [/lrm_status\.new && mv /, () => ''],
   [/^request_disarm$/m, ({ cluster }) => void (cluster.isDisarmed = true)],
   [/^arm_ha$/m, ({ cluster }) => void (cluster.isDisarmed = false)],
   [

@@ -185,7 +185,10 @@ for (const kind of ['proxmox', 'pacemaker'] as const)
       const cluster = split(kind, 'n2');
       for (const node of cluster.nodes.slice(1)) cluster.powerOff(node);
       assert.equal(cluster.plan().possibleSplit, 'forced');
-      assert.ok(runAll(cluster, cluster.plan({ isSplit: true })));
+      const plan = cluster.plan({ isSplit: true });
+      assert.match(plan.steps[0]?.command ?? '', /&&\n\(echo \w+\.\w+ > \/run\/ringmaster-kept\)$/);
+      assert.doesNotMatch(describeProtection(plan.protection ?? assert.fail()), /split brain/);
+      assert.ok(runAll(cluster, plan));
       for (const node of cluster.nodes) Object.assign(node, { isOn: true, network: 0 });
       cluster.reboot(cluster.nodes.slice(1));
       for (const { store } of cluster.nodes) assert.deepEqual([...store.files.keys()], ['of n1']);

@@ -3,8 +3,9 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
-import { listLiveNodes } from '../cluster/live-nodes.ts';
+import { listLiveNodes, listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { NODE_STATES } from '../cluster/node-state.ts';
+import { staysDisarmed } from '../cluster/proxmox-ha.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { describeDeadPorts, findCuttingPorts } from '../faults/dead-ports.ts';
@@ -82,10 +83,11 @@ function explainCut(facts: Facts, names: readonly string[]): Partial<Occurrence>
 const isDead = (node: NodeFacts): boolean =>
   node.isOn !== true && node.isOff !== true && !isPlanned(node) && node.status.state !== 'unknown';
 
-/** An absent node that stays in the cluster would miss the new corosync.conf, so it must return before a removal. */
-function offerRemoval({ cluster }: Facts): Pick<Remedy, 'action'> {
+/** An absent node that stays in the cluster would miss the new corosync.conf, so it must return before a removal. A disarmed HA recovers no guest. */
+function offerRemoval(facts: Facts): Pick<Remedy, 'action'> {
+  const { cluster } = facts;
   const absent = cluster.nodes.filter(({ state }) => state === 'absent');
-  if (!cluster.quorum.quorate || !absent.every(isDead)) return {};
+  if (!cluster.quorum.quorate || !absent.every(isDead) || staysDisarmed(listProxmoxNodes(facts))) return {};
   return { action: { kind: 'remove-nodes', nodes: absent.map(({ name, nodeId }) => ({ name, nodeId })) } };
 }
 

@@ -5,7 +5,7 @@ import type { Facts, NodeFacts } from '../cluster/facts.ts';
 import { describeHindered, isLack, listHindered } from '../cluster/ha-targets.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
-import { haOf } from '../cluster/proxmox-ha.ts';
+import { haOf, staysDisarmed } from '../cluster/proxmox-ha.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { reportFault } from '../faults/fault.ts';
 import { endMaintenance, startHaServices, restartLrm, armHa, startManager } from '../faults/proxmox-ha-fixes.ts';
@@ -58,7 +58,11 @@ function findFrozenGuests(facts: Facts, ha: HaScene, live: readonly LiveNode[]):
     if (state === 'absent') {
       const message = `${frozen} on ${name}, which is ${node.isOn === true ? 'cut off' : 'offline'}: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
       const action = { kind: 'recover-guests', nodeId, name } as const;
-      const remedy = { text: describeRecovery(node, isDisarmed), action };
+      const remedy = {
+        text: describeRecovery(node, isDisarmed),
+        ...(node.isOn !== true && { task: { kind: 'power-on', nodes: [name] } as const }),
+        ...(!(isDisarmed && staysDisarmed(live)) && { action }),
+      };
       return reportFault(FROZEN_OFFLINE, {
         message,
         cause: `HA does not recover the guests that were frozen when ${name} left the cluster.`,

@@ -25,6 +25,11 @@ export const isCrmStopped = (host: Observation | null): boolean =>
 export const findManager = (nodes: readonly HaNodeFacts[]): HaManager | null =>
   quorateOf(nodes).flatMap((node) => haOf(node)?.manager ?? [])[0] ?? null;
 
+/** An administrator has disarmed HA, so no timer of a change arms it again. */
+export const staysDisarmed = (nodes: readonly HaNodeFacts[]): boolean =>
+  isHaDisarmed(nodes) &&
+  !quorateOf(nodes).some((node) => haOf(node)?.hasTimer === true || haOf(node)?.isArmPending === true);
+
 /** HA has guests, and is disarmed by either method. */
 export function isHaDisarmed(nodes: readonly HaNodeFacts[]): boolean {
   const manager = findManager(nodes);

@@ -5,8 +5,7 @@
  */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
-import { findManager } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
-import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import { findManager, staysDisarmed } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { frozenOn, type HaManager } from '../../../../agent/core/tool-output/proxmox-ha.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
@@ -61,13 +60,7 @@ async function planRecovery(fleet: Fleet, clusterId: string, nodeId: number, nam
   if (replying.length > 0) throw stillRunning(`${name} replies to ping at ${listed(replying)}`);
   const guests = frozenOn(manager, name);
   if (guests.length === 0) throw new Error(`HA has no frozen guest on ${name}. Nothing was changed.`);
-  if (
-    manager.disarm !== null &&
-    !members.some(
-      ({ facts }) =>
-        valueOf(facts.observation.proxmoxHa)?.hasTimer === true || valueOf(facts.observation.proxmoxHa)?.isArmPending,
-    )
-  )
+  if (manager.disarm !== null && staysDisarmed(members))
     throw new Error('HA is disarmed and recovers no guest. Arm it on the High availability page first.');
 
   const links = members.map(({ link }) => link);

@@ -1,7 +1,7 @@
 /** Plans what becomes of the guests of dead nodes that are removed. HA recovers its own first, and a finding then offers the others. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
-import { findManager, haOf } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { findManager, haOf, staysDisarmed } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { Confirmation } from '../../api.ts';
@@ -27,8 +27,7 @@ interface GuestPlan {
 export function sortGuests(member: Pick<SurveyedNode, 'name' | 'observation'>, name: string) {
   const { manager = null, requested } = haOf(member) ?? {};
   const owners = valueOf(member.observation.guestOwners) ?? {};
-  const services = manager?.disarm === null ? manager.services : [];
-  const recovered = services.filter(
+  const recovered = (manager?.services ?? []).filter(
     ({ node, sid, state }) =>
       node === name && state !== 'error' && ['started', 'stopped'].includes(requested?.[sid] ?? ''),
   );
@@ -66,12 +65,17 @@ function waitStep(fleet: Fleet, survey: Survey, { name, nodeId }: Leaving, guest
   };
 }
 
+/** Throws while HA is disarmed and has guests there. It would keep them frozen on a node that no longer exists. */
 export function planGuests(fleet: Fleet, survey: Survey, leaving: readonly Leaving[]): GuestPlan {
   const [member] = survey.nodes;
   const parts = leaving.flatMap((node): GuestPlan | [] => {
     if (member === undefined) return [];
     const { name } = node;
     const { frozen, ofHa, others } = sortGuests(member, name);
+    if (ofHa.length > 0 && staysDisarmed(survey.nodes))
+      throw new Error(
+        `HA is disarmed, so it cannot recover ${listed(ofHa)} from ${name}. Arm it on the High availability page first.`,
+      );
     const when = <T>(guests: readonly string[], item: T): T[] => (guests.length === 0 ? [] : [item]);
     const them = others.length === 1 ? 'it' : 'them';
     return {

@@ -4,6 +4,7 @@ import type { ClusterDriver, DriverContext, Method, Starts } from '../driver.ts'
 import { startGuestOperation } from '../guest-operation.ts';
 import { proxmoxDriver as real } from './driver.ts';
 import { proxmoxState } from './ha.ts';
+import { recoverGuests } from './recover-guests.ts';
 import { demoOf, simulatedChanges } from './simulated-changes.ts';
 
 const changeGuests: Starts<'changeGuests'> = async (context, clusterId, request) => {
@@ -55,6 +56,7 @@ export const simulatedProxmoxDriver: ClusterDriver = {
   askBeforeStop: real.askBeforeStop,
   haState: real.haState,
   standby: real.standby,
+  recoverGuests,
 
   drill: true,
   ...simulatedChanges,
