@@ -284,6 +284,8 @@ function assessOrNull(
       return id === null ? [] : { id, address, contact, ...(hasCountdowns && { resetsAtMs }) };
     }),
     lastNodes: members,
+    // The mark of the running repair would hide the very faults that it checks.
+    recordedIds: all.flatMap(({ observation }) => valueOf(observation.operationMark)?.id ?? []),
     acknowledged: fleet.observed(clusterId).acknowledged ?? [],
   });
 }
