@@ -4,8 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setValue } from '../../agent/core/conf/index.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { until } from '../../agent/os/wait.ts';
+import type { OperationView } from '../../electron/host/api.ts';
 import type { HostApp } from '../../electron/host/app.ts';
 import { seeded, type Chance } from '../../electron/simulator/chance.ts';
+import { listChanges, listShown } from '../../renderer/shared/stores/notices.ts';
 import { followAdvice } from './administrator.ts';
 import { Fates, readCluster, type Desk, type Site } from './site.ts';
 
@@ -83,6 +85,20 @@ const listGuests = async (desk: Desk): Promise<number[]> =>
     .map(({ vmid }) => vmid)
     .sort((a, b) => a - b);
 
+/** The result of a change that a fault has interrupted stays for ten minutes. Nothing else may be left after one. */
+async function checkEnd(desk: Desk, guests: readonly number[]): Promise<void> {
+  assert.deepEqual(await listGuests(desk), guests, 'Guests have vanished.');
+  const changes = listChanges(desk.app.snapshot());
+  const notices = changes.map((operation) => ({ operation, newsMs: operation.endedMs ?? operation.startedMs }));
+  const left = listShown(notices, changes, Date.now() + 60_000).map(({ operation }) => operation);
+  const isInterrupted = ({ kind, state }: OperationView): boolean =>
+    state !== 'running' && (kind === 'apply-conf' || kind === 'join');
+  // The bar drops the result of a repair as soon as the cluster is healthy.
+  const stale = left.filter((operation) => !isInterrupted(operation) && operation.kind !== 'repair');
+  const titles = [...stale, ...changes.filter(({ isOpen }) => isOpen)].map(({ title }) => title);
+  assert.deepEqual(titles, [], `Notices are left: ${titles.join(', ')}`);
+}
+
 /** Leaves a cluster of two nodes. The spare hosts are switched off, so that the administrator adds none. */
 async function shrinkToPair(desk: Desk, site: DemoSite): Promise<void> {
   const spares = desk.app.snapshot().hosts.flatMap(({ clusterId, host }) => (clusterId === null ? host.name : []));
@@ -120,7 +136,7 @@ async function play(desk: Desk, site: DemoSite, seed: number): Promise<void> {
     await sleep(pick(chance, [0, 0, 2000, 20_000]));
   }
   await followAdvice(desk);
-  assert.deepEqual(await listGuests(desk), guests, 'Guests have vanished.');
+  await checkEnd(desk, guests);
 
   const [removed] = nodes.filter((name) => site.stateOf(name) === 'lost');
   if (removed === undefined || chance.happens(0.5)) return;
@@ -128,7 +144,7 @@ async function play(desk: Desk, site: DemoSite, seed: number): Promise<void> {
   site.fates.delete(removed);
   await site.powerOn(removed);
   await followAdvice(desk);
-  assert.deepEqual(await listGuests(desk), guests, 'Guests have vanished.');
+  await checkEnd(desk, guests);
 }
 
 export interface Story {
