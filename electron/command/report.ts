@@ -23,7 +23,7 @@ const isResponding = ({ facts, health, isShutDown }: ClusterView): boolean =>
 
 function rate(cluster: ClusterView, isComplete: boolean): State {
   const { causes } = cluster.health;
-  if (!isResponding(cluster)) return 'unknown';
+  if (!isResponding(cluster) || (cluster.isShutDown && !cluster.quorum.quorate)) return 'unknown';
   const state = STATES[verdictTone(cluster.health)];
   const faults = causes.flatMap(withEffects).filter(({ severity }) => severity !== 'info');
   if (faults.length > 0 && faults.every(({ impact }) => impact === 'unknown')) return 'unknown';

@@ -47,10 +47,13 @@ export class Drills implements Follower {
   };
 
   /** The administrator may need a repair to bring the node back once the block is gone. */
-  readonly announce: NonNullable<Follower['announce']> = ({ drill, isWatching }) => ({
-    ...(drill?.faultMs && { expects: toExpectation(drill) }),
-    ...(isWatching && { admitsRepair: true }),
-  });
+  readonly announce: NonNullable<Follower['announce']> = ({ drill, isWatching }) =>
+    drill?.outcome
+      ? null
+      : {
+          ...(drill?.faultMs && { expects: toExpectation(drill) }),
+          ...(isWatching && { admitsRepair: true }),
+        };
 
   addTo(cluster: ClusterView): ClusterView {
     const all = this.#listKnown(cluster.id);

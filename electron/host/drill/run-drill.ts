@@ -186,6 +186,8 @@ export async function endDrill(ports: DrillPorts, drill: Drill, outcome: DrillOu
   }
   const facts = assessLastSeen(context.fleet, clusterId)?.facts;
   const away = facts === undefined ? [] : listAway(drill, listRunningWorkloads(facts));
+  // A command exits when it sees the outcome, and must leave no mark behind.
+  await context.operations.lock.release(drill.id);
   return ports.save({ outcome, endedMs, uncleaned, away, waitsFor: null });
 }
 

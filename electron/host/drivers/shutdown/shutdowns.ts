@@ -257,9 +257,11 @@ export class Shutdowns implements Follower {
     const end = findEnd(record, reports, Date.now());
     const endedMs = this.#endedMs.get(id) ?? Date.now();
     if (end !== undefined) this.#endedMs.set(id, endedMs);
-    if (end !== undefined && (reports.size === nodes.length || Date.now() - endedMs > SILENT_MS))
+    if (end !== undefined && (reports.size === nodes.length || Date.now() - endedMs > SILENT_MS)) {
+      // A command exits when it sees the end, and must leave no mark behind.
+      await this.#operations.lock.release(id);
       this.#save(record, { end });
-    else if (record.start !== undefined && reports.size > 0) this.#wakeRest(record, reports);
+    } else if (record.start !== undefined && reports.size > 0) this.#wakeRest(record, reports);
   }
 
   /** These nodes matter only while the others wait for quorum. */
