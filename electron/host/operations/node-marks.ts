@@ -22,7 +22,7 @@ const LEASE_S = 30;
 const SHUTDOWN_LEASE_S = 600;
 const ANSWER_MS = 5000;
 
-export interface MarkableHost {
+interface MarkableHost {
   readonly ssh: Pick<SshConnection, 'exec'> | null;
 }
 

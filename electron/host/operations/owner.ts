@@ -14,7 +14,7 @@ export const ownerSchema = z.object({
   sinceMs: z.number(),
 });
 
-export type Owner = Inferred<typeof ownerSchema>;
+type Owner = Inferred<typeof ownerSchema>;
 
 const openSessions = new Set<string>();
 
