@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline/promises';
 import { visibleText } from '../../agent/core/visible-text.ts';
 import { askPassword } from '../../agent/os/ask-password.ts';
-import type { BackendApi, HostView, SecretQuestion } from '../host/api.ts';
+import type { BackendApi, ConnectionState, HostView, SecretQuestion } from '../host/api.ts';
 
 export const hasTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY;
 
@@ -12,8 +12,18 @@ export const hasSettled = ({ agent, clusterId, connection }: HostView): boolean 
     ? agent.kind !== 'unknown' && (agent.kind !== 'failed' || clusterId !== null)
     : connection.kind !== 'connecting';
 
-const NEEDS_KEY =
-  'Without a terminal, the login needs a key that is unlocked or in the SSH agent, and sudo without a password.';
+const ADVICE: Partial<Record<ConnectionState['kind'], string>> = {
+  'unknown-key':
+    'Add that option only after you have compared the fingerprint with the output of "ssh-keygen -lf" for the key in /etc/ssh on the host.',
+  'changed-key': 'A host with another key may have been reinstalled, or someone may be intercepting the connection.',
+  'needs-credentials':
+    'Without a terminal, the login needs a key that is unlocked or in the SSH agent, and sudo without a password.',
+};
+
+/** The advice that follows the reasons of `whyNotRead()`, once for all these hosts. */
+export const adviseOnLogins = (hosts: readonly HostView[]): string[] => [
+  ...new Set(hosts.flatMap(({ connection }) => ADVICE[connection.kind] ?? [])),
+];
 
 function nameSecret(question: SecretQuestion): string {
   if (question.kind === 'code') return `${question.prompt.trim().replace(/:$/, '')} (${question.target})`;
@@ -31,11 +41,11 @@ export function whyNotRead(view: HostView): string | null {
       if (hasSettled(view)) return agent.kind === 'refused' ? `${host.name}: ${agent.reason}` : null;
       return `${host.name} has accepted the login, but has not reported its state in time.`;
     case 'unknown-key':
-      return `The host key of ${connection.server} is unknown. Compare it with the output of "ssh-keygen -lf" for the ${connection.keyType} key in /etc/ssh on that host, and then add --host-key ${connection.fingerprint}`;
+      return `The host key of ${connection.server} is unknown (${connection.keyType}), and needs the option --host-key ${connection.fingerprint} to be trusted.`;
     case 'changed-key':
-      return `The host key of ${connection.server} differs from ${connection.knownHostsLine}. The host may have been reinstalled, or someone may be intercepting the connection.`;
+      return `The host key of ${connection.server} differs from ${connection.knownHostsLine}.`;
     case 'needs-credentials':
-      return `${host.name}: ${connection.reason} ${NEEDS_KEY}`;
+      return `${host.name}: ${connection.reason}`;
     default:
       return connection.reason;
   }

@@ -7,7 +7,7 @@ import type { BackendApi, ClusterView, HostAddress, HostView, Snapshot } from '.
 import type { Visit } from '../host/fleet/fleet-settings.ts';
 import { isSameHost } from '../host/fleet/jump-hosts.ts';
 import { readAppSettings, startBackEnd, type BackEnd, type Client, type Settings } from './back-end.ts';
-import { answerLogin, hasSettled, hasTerminal, whyNotRead } from './logins.ts';
+import { adviseOnLogins, answerLogin, hasSettled, hasTerminal, whyNotRead } from './logins.ts';
 import type { LoginOptions } from './options.ts';
 import { askSavedHosts, isMarkedReadOnly, listHostsOfName, LOOKUP_MS } from './saved-clusters.ts';
 import { findCluster, findMember, isPlainName, mayBeMember, parseHost, withLogin } from './targets.ts';
@@ -120,10 +120,9 @@ export class Session implements Client {
         const { gaps, isComplete } = this.#findGaps(cluster, snapshot);
         return { targets, cluster, gaps: [...doubts, ...gaps], isComplete: isComplete && doubts.length === 0 };
       }
-      const gaps = same.flatMap(({ hosts }) =>
-        hosts.map((view) => whyNotRead(view) ?? `${view.host.name} is in no cluster.`),
-      );
-      return { targets, cluster, gaps: [...gaps, ...doubts], isComplete: false };
+      const hosts = same.flatMap((own) => own.hosts);
+      const gaps = hosts.map((view) => whyNotRead(view) ?? `${view.host.name} is in no cluster.`);
+      return { targets, cluster, gaps: [...gaps, ...adviseOnLogins(hosts), ...doubts], isComplete: false };
     });
   }
 
@@ -133,8 +132,13 @@ export class Session implements Client {
     const lost = all.filter(({ cluster }) => cluster === null || cluster.reportedBy === null);
     const subjects = all.filter((subject) => !lost.includes(subject));
     const [first] = subjects;
-    if ((lost.length > 0 && !skipsLost) || !first?.cluster)
-      throw new Error(`The cluster cannot be read. ${lost.flatMap(({ gaps }) => gaps).join(' ')}`);
+    if ((lost.length > 0 && !skipsLost) || !first?.cluster) {
+      // The advice that several targets share stays behind the last of them.
+      const gaps = lost
+        .flatMap((subject) => subject.gaps)
+        .filter((gap, index, list) => list.lastIndexOf(gap) === index);
+      throw new Error(`The cluster cannot be read. ${gaps.join(' ')}`);
+    }
     if (subjects.length > 1) throw new Error('The targets are in different clusters.');
     return { ...first, cluster: first.cluster };
   }
@@ -256,15 +260,19 @@ export class Session implements Client {
         snapshot.hosts.find((view) => whyNotRead(view) !== null && mayBeMember(view.host, member));
       const leftOut = this.#leftOut.get(cluster.id)?.get(member.name) ?? `${member.name} is not connected.`;
       const reason = host === undefined ? leftOut : whyNotRead(host);
-      return reason === null ? [] : { reason, isOnline: member.state !== 'absent' };
+      return reason === null ? [] : { reason, host, isOnline: member.state !== 'absent' };
     });
     const failure = this.#failures.get(cluster.id);
     // The login to a node that was found under another address than its Corosync address matches no member.
     const ofTargets = [...this.#hostIds.values()].flat();
     const unmatched = snapshot.hosts.filter((view) => !ofTargets.includes(view.id) && !findCluster(snapshot, view));
     const ofUnmatched = unread.length === 0 ? [] : unmatched.flatMap((view) => whyNotRead(view) ?? []);
+    const advice =
+      unread.length === 0 ? [] : adviseOnLogins([...unread.flatMap(({ host }) => host ?? []), ...unmatched]);
     return {
-      gaps: [...new Set([...unread.map(({ reason }) => reason), ...ofUnmatched, ...(failure ? [failure] : [])])],
+      gaps: [
+        ...new Set([...unread.map(({ reason }) => reason), ...ofUnmatched, ...advice, ...(failure ? [failure] : [])]),
+      ],
       isComplete: failure === undefined && !unread.some(({ isOnline }) => isOnline),
     };
   }

@@ -6,7 +6,7 @@ import { until } from '../../agent/os/wait.ts';
 import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { ConnectionState, ProcedurePlan, ShutdownView } from '../host/api.ts';
 import { followOperation } from './follow-operation.ts';
-import { whyNotRead } from './logins.ts';
+import { adviseOnLogins, whyNotRead } from './logins.ts';
 import { formatCommand, secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
 import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
 import { EXIT, print, progress, tellOnce } from './output.ts';
@@ -183,10 +183,8 @@ async function follow(
     ])
       tell(formatInstruction(instruction).join('\n'));
     for (const { activity } of nodes) if (activity) tell(`  ${activity}`);
-    for (const host of phase === 'stopping' ? [] : hosts) {
-      const reason = NEEDS_NO_ACTION.includes(host.connection.kind) ? null : whyNotRead(host);
-      if (reason !== null) tell(reason);
-    }
+    const stuck = hosts.filter(({ connection }) => phase !== 'stopping' && !NEEDS_NO_ACTION.includes(connection.kind));
+    [...stuck.flatMap((host) => whyNotRead(host) ?? []), ...adviseOnLogins(stuck)].forEach(tell);
     return false;
   };
   await until(hasEnded, Infinity, 500);

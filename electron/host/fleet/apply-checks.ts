@@ -136,7 +136,7 @@ export class ApplyChecks {
       if (!entry.isRunning && entry.dueMs <= Date.now()) void this.#compare(cluster, entry);
       // A comparison also ages, and the grace period ends, without any report.
       if (entry.subject !== null) this.#pollIn(2 * DEBOUNCE_MS);
-      else if (!entry.isRunning) this.#pollIn(entry.dueMs - Date.now());
+      else if (!entry.isRunning) this.#pollIn(Math.max(0, entry.dueMs - Date.now()));
       const check = checkOf(entry);
       return check === null ? [] : JSON.stringify([cluster.id, check, heldTrial(cluster, entry) !== null]);
     });

@@ -210,7 +210,7 @@ export async function serveBrowser(
     }
     sockets.handleUpgrade(request, socket, head, (opened) => {
       owners.set(opened, session);
-      const end = setTimeout(() => opened.terminate(), session.endsMs - Date.now());
+      const end = setTimeout(() => opened.terminate(), Math.max(0, session.endsMs - Date.now()));
       opened.on('close', () => {
         clearTimeout(end);
         owners.delete(opened);
