@@ -4,6 +4,8 @@ import { formatTargets } from '../health/forecast/effects.ts';
 import type { EvidenceLine } from '../incidents/incident.ts';
 import { signReader } from '../incidents/signs/read-sign.ts';
 import type { Peer, Sign } from '../incidents/signs/sign.ts';
+import { FencerReader } from '../tool-output/agent-output.ts';
+import { SECRET_LINES } from '../tool-output/secret-lines.ts';
 import { NOT_MEASURED, STEP_IDS, victimOf, type Drill, type DrillStepId, type Measurement } from './drill.ts';
 import { beginLine } from './scripts.ts';
 
@@ -67,6 +69,22 @@ function describeSurprise(drill: Subject, event: Event): Omit<Measurement['surpr
   return expected.isPromotion !== started.isPromotion || expected.to.includes(line.node)
     ? null
     : other(`${started.name} was recovered on ${line.node}, but the forecast was ${formatTargets(expected.to)}.`);
+}
+
+const MAY_HAVE_SECRET = new RegExp(SECRET_LINES, 'i');
+
+/** Quotes the error of the fence agent, or else the reason of the fencer. The report is passed on, so it must have no secret. */
+function explainFailedFencing({ request }: Subject, events: readonly Event[]): string {
+  const readers = new Map<string, FencerReader>();
+  const errors = events.flatMap(({ line: { node, program, text } }) => {
+    if (program !== 'pacemaker-fenced' || MAY_HAVE_SECRET.test(text)) return [];
+    const { line, target } = readers.getOrInsertComputed(node, () => new FencerReader()).read(text.trim()) ?? {};
+    return line && target === victimOf(request.fault) ? ` ${line.tool} on ${node} reports: "${line.text}"` : [];
+  });
+  const reasons = events.flatMap(({ sign }) =>
+    sign?.kind === 'fence' && sign.state === 'failed' && sign.why ? ` Pacemaker reports: "${sign.why}"` : [],
+  );
+  return errors[0] ?? reasons[0] ?? '';
 }
 
 function findSteps(drill: Subject, events: readonly Event[]): Partial<Record<DrillStepId, Event | undefined>> {
@@ -138,7 +156,13 @@ export function measureDrill(drill: Subject, lines: readonly EvidenceLine[]): Me
     const surprise = event.atMs <= endMs ? describeSurprise(drill, event) : null;
     return surprise === null ? [] : { ...surprise, line: event.line };
   });
-  const surprises = found.filter(({ text }, index) => found.findIndex((other) => other.text === text) === index);
+  const surprises = found
+    .filter(({ text }, index) => found.findIndex((other) => other.text === text) === index)
+    .map((surprise) =>
+      surprise.kind === 'fencing-failed'
+        ? { ...surprise, text: surprise.text + explainFailedFencing(drill, events) }
+        : surprise,
+    );
   if (failure === null) return { ...NOT_MEASURED, surprises };
   const prove = ({ atMs, line }: Event) => ({ atS: (atMs - failure.atMs) / 1000, line });
   return {

@@ -5,9 +5,8 @@ import { buildTimeline } from '../conf/watchdogs/failure-timeline.ts';
 import type { Check } from '../health/checks/answers.ts';
 import { isUnused } from '../health/checks/unverified.ts';
 import type { ClusterFacts, Facts } from '../health/cluster/facts.ts';
-import { findPacemaker } from '../health/cluster/pacemaker.ts';
 import { CHECK_TITLES } from '../health/finding.ts';
-import type { FailureForecast } from '../health/forecast/effects.ts';
+import type { Effect, FailureForecast } from '../health/forecast/effects.ts';
 import { forecastMembership, nameNodes, type Loss } from '../health/forecast/membership.ts';
 import { forecastRestartTime } from '../health/forecast/restart-time.ts';
 import { clusterFencingOf } from '../health/observation/fencing.ts';
@@ -15,7 +14,7 @@ import { valueOf } from '../health/observation/observation.ts';
 import { enginePorts } from '../probe/plan.ts';
 import { describeFault, victimOf, type Block, type DrillPlan, type DrillRequest, type Fault } from './drill.ts';
 import { listIsolationHazards, listLoggingGaps } from './hazards.ts';
-import { listRunningWorkloads } from './workloads.ts';
+import { listBusyWorkloads, listRunningWorkloads } from './workloads.ts';
 
 /** A link or the QDevice stays blocked at least this long. The QDevice client needs up to half of it to notice. */
 const HOLD_S = { link: 30, qdevice: 60 };
@@ -78,33 +77,31 @@ function forecastSteps(facts: Facts, victim: string, hasInterruptions: boolean):
 }
 
 function listUnsound({ cluster }: Facts, checks: readonly Check[]): string[] {
+  const unsound = checks.filter((check) => {
+    const { answer, id, results } = check;
+    // Pacemaker without pcsd has no management tool that could be tested.
+    const isUsed = id === 'management' ? results.length > 0 : !isUnused(check, checks, cluster);
+    const awaitsDrill =
+      results.length > 0 && results.every((result) => result.answer !== 'unknown' || result.needsStart);
+    return answer === 'no' || (answer === 'unknown' && isUsed && !awaitsDrill);
+  });
+  const describe = ({ answer, id }: Check): string =>
+    `The check "${CHECK_TITLES[id]}" ${answer === 'no' ? 'fails' : 'has no answer'}.`;
   return [
-    ...checks.flatMap((check) => {
-      const { answer, id, results } = check;
-      // Pacemaker without pcsd has no management tool that could be tested.
-      const isUsed = id === 'management' ? results.length > 0 : !isUnused(check, checks, cluster);
-      const awaitsDrill =
-        results.length > 0 && results.every((result) => result.answer !== 'unknown' || result.needsStart);
-      return answer === 'no' || (answer === 'unknown' && isUsed && !awaitsDrill)
-        ? `The check "${CHECK_TITLES[id]}" ${answer === 'no' ? 'fails' : 'has no answer'}. ${results[0]?.message ?? ''}`.trim()
-        : [];
-    }),
+    ...[...Map.groupBy(unsound, ({ results }) => results[0]?.message ?? '')].map(([reason, same]) =>
+      [...same.map(describe), reason].join(' ').trim(),
+    ),
     ...cluster.nodes.flatMap(({ name, state }) => (state === 'member' ? [] : `${name} is not online.`)),
     ...cluster.underWay,
   ];
 }
 
-function listBusyWorkloads(facts: Facts): string[] {
-  const busy = [
-    ...facts.nodes
-      .flatMap(({ host }) => (host && valueOf(host.observation.guests)?.leaving) ?? [])
-      .map((guest) => `${guest} is migrating.`),
-    ...(findPacemaker(facts)?.workloads ?? []).flatMap(({ id, state }) =>
-      /^(starting|stopping|moving)$/.test(state) ? `${id} is ${state}.` : [],
-    ),
-  ];
-  return busy.length === 0 ? [] : [`${busy.join(' ')} Wait until that has finished.`];
-}
+/** Workloads with the same reason share its sentence. */
+const groupByReason = (effects: readonly Effect[]): (readonly [reason: string, names: string])[] =>
+  [...Map.groupBy(effects, ({ reason = '' }) => reason)].map(([reason, same]) => [
+    reason,
+    listed(same.map(({ name }) => name)),
+  ]);
 
 function listVoteRisks(facts: Facts, fault: Fault, loss: Loss): string[] {
   const { cluster } = facts;
@@ -144,14 +141,15 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
     .toSorted((a, b) => (b.freeMemory ?? 0) - (a.freeMemory ?? 0));
   const ofVictim = facts.nodes.find(({ name }) => name === victim)?.host?.observation;
   const when = (isTrue: boolean, sentence: string): string[] => (isTrue ? [sentence] : []);
+  const busy = listBusyWorkloads(facts);
   const refusals = [
     ...scene.obstacles,
     ...listUnsound(facts, checks),
-    ...listBusyWorkloads(facts),
+    ...when(busy.length > 0, `${busy.join(' ')} Wait until that has finished.`),
     ...listVoteRisks(facts, fault, loss),
     ...listLoggingGaps(readConf(facts), fault),
-    ...effects.flatMap(({ name, reason = '', to }) =>
-      when(to.length === 0, `The forecast does not recover ${name}. ${reason}`.trim()),
+    ...groupByReason(effects.filter(({ to }) => to.length === 0)).map(([reason, names]) =>
+      `The forecast does not recover ${names}. ${reason}`.trim(),
     ),
     ...when(
       victim !== null && cluster.hasFiles && ofVictim?.guests.state !== 'known',
@@ -177,7 +175,9 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
     refusals: [...new Set(refusals)],
     warnings: [
       ...scene.warnings,
-      ...effects.flatMap(({ name, reason, to }) => (reason && to.length > 0 ? `${name}: ${reason}` : [])),
+      ...groupByReason(effects.filter(({ reason, to }) => reason && to.length > 0)).map(
+        ([reason, names]) => `${names}: ${reason}`,
+      ),
     ],
     before: {
       nodes: cluster.nodes.map(({ name, nodeId }) => ({ name, nodeId })),

@@ -1,6 +1,8 @@
 /** Lists the resources and guests that run, in one form for every type of cluster. Pure. */
 import type { Facts } from '../health/cluster/facts.ts';
+import { listFencings } from '../health/cluster/fencings.ts';
 import { findPacemaker } from '../health/cluster/pacemaker.ts';
+import { describeBoot, describeEvent } from '../health/faults/fencing-story.ts';
 import { describeProxmoxHa } from '../health/forecast/forecast.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { isService } from '../health/pacemaker/workloads.ts';
@@ -24,6 +26,29 @@ export function listRunningWorkloads(facts: Facts): DrillWorkload[] {
     ),
   );
   return [...resources, ...guests];
+}
+
+/** Sentences on the workloads that are on their way. A drill neither begins nor passes before they have arrived. */
+export const listBusyWorkloads = (facts: Facts): string[] => [
+  ...new Set([
+    ...facts.nodes
+      .flatMap(({ host }) => (host && valueOf(host.observation.guests)?.leaving) ?? [])
+      .map((guest) => `${guest} is migrating.`),
+    ...(describeProxmoxHa(facts)?.services ?? []).flatMap(({ isIgnored, sid, state }) =>
+      !isIgnored && (state === 'migrate' || state === 'relocate') ? `${sid} is migrating.` : [],
+    ),
+    ...(findPacemaker(facts)?.workloads ?? []).flatMap(({ id, state }) =>
+      /^(starting|stopping|moving)$/.test(state) ? `${id} is ${state}.` : [],
+    ),
+  ]),
+];
+
+/** Sentences on how the victim went down and came back. The logs of the other nodes do not tell of a watchdog or a boot. */
+export function describeVictim({ measured: { failure }, request }: Drill, facts: Facts): string[] {
+  const fencing = listFencings(facts).findLast(
+    ({ atMs, node }) => failure !== null && node === victimOf(request.fault) && atMs > failure.atMs,
+  );
+  return fencing?.outcome === 'down' ? [describeEvent(fencing), describeBoot(fencing)] : [];
 }
 
 /** The workloads that ran on the victim before the drill, and do not have that role there now. */
@@ -54,5 +79,6 @@ export function listMissing({ plan, request }: Drill, facts: Facts): string[] {
     ...new Set(linksDown.map(({ link }) => `Link ${link} is down.`)),
     ...(qdeviceAway ? ['The QDevice does not vote.'] : []),
     ...wanted.flatMap((name) => (running.includes(name) ? [] : `${name} is not running.`)),
+    ...listBusyWorkloads(facts),
   ];
 }

@@ -368,7 +368,10 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           await start({ kind: 'isolate', node: victim.name });
           const { id, outcome } = await finish(false);
           assert.equal(outcome?.kind, 'failed');
-          assert.deepEqual(outcome.reasons, [`The fencing of ${victim.name} failed.`]);
+          assert.match(
+            outcome.reasons.join('\n'),
+            new RegExp(`^The fencing of ${victim.name} failed\\. .* reports: ".+"$`),
+          );
           assert.match(outcome.wayOut ?? '', /rejoins and HA starts the workloads again.*fix the fence device/);
           await assertClean();
           const isWell = async (): Promise<boolean> =>

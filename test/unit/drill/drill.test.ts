@@ -9,10 +9,13 @@ import { DLM_SETTINGS_SHELL, listDlmHazards } from '../../../agent/core/drill/ha
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { planDrill, toLoss, type DrillScene } from '../../../agent/core/drill/plan.ts';
 import { formatDrillReport } from '../../../agent/core/drill/report.ts';
+import { describeVictim, listMissing } from '../../../agent/core/drill/workloads.ts';
+import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { describeScene, forecastLoss, reportForecast } from '../../../agent/core/health/forecast/forecast.ts';
-import { conf } from '../adopted/recorded-cluster.ts';
+import { conf, said } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from '../health/invented-pacemaker.ts';
 import { assessAnswers } from '../health/pacemaker-answers.ts';
+import { read } from '../health/proxmox-scenes.ts';
 
 const RESOURCES: Invented[] = [
   { id: 'power', agent: 'stonith:fence_ipmilan', node: 'db3' },
@@ -96,6 +99,65 @@ function decide(lines: readonly Line[], sight: Partial<Sight> = {}, fault: Fault
     ? `${decision.outcome.kind}: ${[...decision.outcome.reasons, decision.outcome.wayOut].join(' ')}`
     : `${decision.isBlocked ? 'blocked' : 'free'}: ${decision.waitsFor}`;
 }
+
+test('a failed fencing quotes the fence agent, or else the fencer, and no secret', () => {
+  const stderr = (text: string): Line => [
+    9,
+    'pacemaker-fenced',
+    `warning: fence_ipmilan[77] stderr: [ ${text} ]`,
+    'db3',
+  ];
+  const result: Line = [
+    9,
+    'pacemaker-fenced',
+    "error: Operation 'reboot' [77] targeting db1 using power returned 1",
+    'db3',
+  ];
+  const failed = fenced(10, 'Error occurred (complete)');
+  const lines = [
+    stderr('ERROR: Connection timed out'),
+    stderr('ERROR: failed: ipmitool -P x password=hunter2'),
+    stderr(''),
+  ];
+  assert.match(
+    decide([...LOST, ...lines, result, failed]),
+    /^failed: The fencing of db1 failed\. fence_ipmilan on db3 reports: "ERROR: Connection timed out" Without/,
+  );
+  assert.match(decide([...LOST, failed]), /failed\. Pacemaker reports: "Error occurred"/);
+});
+
+test('a drill does not pass while a resource is starting', () => {
+  const drill = measure([...LOST, fenced(9), started(10), BACK]);
+  const monitor = ANSWERS.monitor.replace('<resource id="web"', '<resource id="web" role="Started" pending="Starting"');
+  assert.deepEqual(listMissing(drill, facts), []);
+  assert.ok(listMissing(drill, assessAnswers({ ...ANSWERS, monitor }).facts).includes('web is starting.'));
+});
+
+test('the result tells of the watchdog that has reset the victim, and not of an earlier reset', () => {
+  const NOW_S = 1_700_000_000;
+  const log = [
+    'begin 0',
+    `${NOW_S - 660}.0 db1 pve-ha-lrm[8]: status change active => lost_agent_lock`,
+    `${NOW_S - 610}.0 db1 watchdog-mux[9]: client watchdog expired - disable watchdog updates`,
+    '-- Boot 5f0c1d0f6f5a4a0e8d1c2b3a49586776 --',
+  ].join('\n');
+  const readings = read((name) => ({ now: said(`${NOW_S}\n560 3\n`), 'reset-log': name === 'db1' ? log : 'begin 0' }));
+  const hosts = readings.map(({ observation }, index) => ({
+    id: `db${index + 1}`,
+    name: `db${index + 1}`,
+    isLive: true,
+    observation,
+  }));
+  const drill = measure(LOST);
+  const describe = (ageS: number): string => {
+    const failure = { ...(drill.measured.failure ?? assert.fail()), atMs: (NOW_S - ageS) * 1000 };
+    return describeVictim({ ...drill, measured: { ...drill.measured, failure } }, assessCluster({ hosts }).facts).join(
+      ' ',
+    );
+  };
+  assert.match(describe(670), /^db1 was reset by its watchdog at .* db1 booted at /);
+  assert.equal(describe(100), '');
+});
 
 test('an isolation blocks both ends, and outlasts the forecast', () => {
   const { blockS, blocks, forecast, refusals } = plan(ISOLATE);

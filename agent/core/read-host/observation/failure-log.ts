@@ -1,12 +1,11 @@
 /** Reads from the journal what a resource agent, a fence agent or a systemd unit said when Pacemaker's action on it failed. Pure. */
 import { readScript } from '../../../os/read-script.ts';
 import type { AgentLine, FailureLog } from '../../health/observation/pacemaker-facts.ts';
-import { withoutSecrets } from '../../tool-output/secrets.ts';
+import { chooseLine, FencerReader } from '../../tool-output/agent-output.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { defineFunctions, withValues } from '../../shell-word.ts';
 import { SECRET_LINES } from '../../tool-output/secret-lines.ts';
 import { NO_FILE } from '../../tool-output/sections.ts';
-import { visibleText } from '../../visible-text.ts';
 
 const OF_ACTIONS = String.raw`\)\[[0-9]+\]: ERROR: |controld\[.*(Result of|local execution of) [a-z_]+ operation for |controld\[.*@[^ ]+ output \[`;
 const OF_FENCER = String.raw`fenced\[.*(\] stderr: \[|Operation .[a-z]+. \[[0-9]+\] )`;
@@ -40,16 +39,6 @@ export const FAILURE_LOG_SHELL =
 
 const LINE = /^(?:unit (\S+) )?(\d+)\.\d+ \S+ (\S+?)\[\d+\]: +(.*\S)/gm;
 const IS_FINE = /^(?:\d+ \()?(?:ok|promoted|master|cancelled)\b/i;
-/** The fence agents end each error with empty lines and a hint at their usage. */
-const IS_NOISE = /^$|^Please use '-h'|^ocf-exit-reason:/;
-const NAMES_ERROR = /error|failed/i;
-
-/** The last line counts, unless only an earlier one calls itself an error. */
-function choose(earlier: AgentLine | undefined, tool: string | undefined, line: string): AgentLine | undefined {
-  const text = withoutSecrets(visibleText(line.trim()));
-  if (IS_NOISE.test(text) || (NAMES_ERROR.test(earlier?.text ?? '') && !NAMES_ERROR.test(text))) return earlier;
-  return { ...(tool !== undefined && { tool }), text };
-}
 
 type Entry<List extends keyof FailureLog> = Omit<FailureLog[List][number], 'line'> & { line?: AgentLine | undefined };
 
@@ -58,20 +47,16 @@ class FailureReader {
   readonly actions = new Map<string, Entry<'actions'>>();
   readonly fencings = new Map<string, Entry<'fencings'>>();
   readonly #ofResource = new Map<string, AgentLine | undefined>();
-  readonly #ofPid = new Map<string, AgentLine | undefined>();
+  readonly #fencer = new FencerReader();
 
   readAgent(program: string, output: string): void {
     const [, tool, resource] = /^(.+)\((.+?)(?::\d+)?\)$/.exec(program) ?? [];
-    if (resource !== undefined) this.#ofResource.set(resource, choose(undefined, tool, output));
+    if (resource !== undefined) this.#ofResource.set(resource, chooseLine(undefined, tool, output));
   }
 
   readFencer(atS: number, output: string): void {
-    const [, tool, writer, text = ''] = /(\S+)\[(\d+)\] stderr: \[(.*?)\]?$/.exec(output) ?? [];
-    if (writer !== undefined) this.#ofPid.set(writer, choose(this.#ofPid.get(writer), tool, text));
-    const [, pid, device] = /^\w+: Operation '\w+' \[(\d+)\].* (?:using |device ')([^\s']+)/.exec(output) ?? [];
-    if (pid === undefined || device === undefined) return;
-    const line = / returned:? 0\b/.test(output) ? undefined : this.#ofPid.get(pid);
-    const target = / (?:targeting |for host ')([^\s']+)/.exec(output)?.[1];
+    const { device, line, target } = this.#fencer.read(output) ?? {};
+    if (device === undefined) return;
     if (target === undefined) this.#ofResource.set(device, line);
     else this.fencings.set(target, { target, atS, line });
   }
@@ -82,7 +67,7 @@ class FailureReader {
       const action = this.actions.get(key.replace(/_\d+@/, '@'));
       // Pacemaker 2.1 writes all lines of the output into one.
       if (action !== undefined && atS - action.atS <= 1 && action.line?.tool === undefined)
-        action.line = printed.split('\\n').reduce((line, text) => choose(line, undefined, text), action.line);
+        action.line = printed.split('\\n').reduce((line, text) => chooseLine(line, undefined, text), action.line);
       return;
     }
     const [, verb, resource, node = '', result] =
@@ -97,7 +82,7 @@ class FailureReader {
 
   readUnit(id: string, program: string, output: string): void {
     for (const action of this.actions.values())
-      if (action.resource === id && action.operation === 'start') action.line = choose(undefined, program, output);
+      if (action.resource === id && action.operation === 'start') action.line = chooseLine(undefined, program, output);
   }
 }
 
