@@ -23,6 +23,18 @@ test('a failed fencing is the cause of the outage, and is confirmed only for a n
   assert.match(assessAnswers(answers).findings[0]?.remedy?.doNot ?? '', /"stonith_admin --confirm db3"/);
 });
 
+test('a node that waits for a disabled fence device names that device', () => {
+  const { monitor = '', ...others } = load('fencing-failed');
+  const disabled = monitor.replace(
+    /<resource id="power"[^]*?<\/resource>/,
+    '<resource id="power" resource_agent="stonith:fence_rig" role="Stopped" target_role="Stopped" active="false" managed="true"/>',
+  );
+  assert.match(
+    listFaults(assessAnswers({ ...others, monitor: disabled }))[0] ?? '',
+    /fencing of db3 .*The fence device power is disabled\./,
+  );
+});
+
 test('a confirmation by hand does not count as a fence device that works', () => {
   const { monitor = '', ...others } = load('fencing-failed');
   const listAfter = (delegate: string): string => {

@@ -91,9 +91,14 @@ export function reportUnclean(
     waiting.length === 0
       ? `${summary}, so Pacemaker cannot recover resources.`
       : `${down}, because fencing of ${names} has failed.`;
+  const unusable = nodes.flatMap((node) => {
+    const coverage = findCoverage(cluster, node);
+    return coverage.kind === 'missing' && coverage.gap === 'device' ? coverage.unusable : [];
+  });
   return [
     reportFault(pacemakerFault(failed.length > 0 ? 'fencing-failed' : 'awaiting-fencing'), {
       message: failed.length > 0 ? failure : `${summary}.`,
+      detail: describeUnusable(cluster, distinct(unusable)),
       ...citeFailure(cluster, stops),
       ...citeFencing(cluster, failed),
       ...(waiting.length > 0 && {
