@@ -168,7 +168,7 @@ function asText(file: string, found: readonly Diagnostic[]): string {
   if (found.length === 0) return `${file}: no problems found\n`;
   const isRefused = found.some(({ rule }) => rule === 'reload-refused');
   const entries = groupProblems(found).map(({ fix, lead, members }) => {
-    const places = members.map(
+    const places = [...new Set([lead, ...members])].map(
       ({ column, line, message, rule, severity }) => `${file}:${line}:${column}: ${severity}: ${message} [${rule}]\n`,
     );
     const later =

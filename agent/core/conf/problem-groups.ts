@@ -2,13 +2,15 @@
 import { listed } from './named-node.ts';
 import type { Diagnostic, Fix } from './rules/report.ts';
 
-type Problem = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why' | 'topic'> & {
+type Problem = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why' | 'topic' | 'causedBy'> & {
   readonly fix?: Fix | null;
 };
 
 export interface ProblemGroup<T extends Problem> {
-  /** The most severe problem. Its `why` explains the group. */
+  /** The misspelling that causes the others, or else the most severe problem. Its `why` explains the group. */
   readonly lead: T;
+  /** That of the most severe problem. */
+  readonly severity: T['severity'];
   /** The other problems that have something else to say. */
   readonly others: readonly T[];
   /** The lines on which the statement of `lead` holds. */
@@ -43,6 +45,7 @@ const echoes = (error: Problem, other: Problem): boolean =>
   error.severity === 'error' && error.line === other.line && ECHOES.test(other.rule);
 
 function haveOneCause(a: Problem, b: Problem): boolean {
+  if ((a.causedBy ?? b.causedBy) !== undefined) return (a.causedBy ?? a.message) === (b.causedBy ?? b.message);
   if (a.rule === b.rule && a.severity === b.severity && a.why === b.why) return a.fix?.title === b.fix?.title;
   if (echoes(a, b) || echoes(b, a)) return true;
   return shareFix(a, b) || (findKnownCause(a) !== null && findKnownCause(a) === findKnownCause(b));
@@ -72,11 +75,13 @@ export function groupProblems<T extends Problem>(problems: readonly T[]): Proble
   }
   return groups.map((members) => {
     const rank = ({ severity }: T): number => SEVERITIES.indexOf(severity);
-    const lead = members.reduce((worst, member) => (rank(member) < rank(worst) ? member : worst));
+    const worst = members.reduce((found, member) => (rank(member) < rank(found) ? member : found));
+    const lead = members.find(({ message }) => members.some(({ causedBy }) => causedBy === message)) ?? worst;
     const repeats = members.filter(({ message }) => message === lead.message);
     const isNew = (member: T): boolean => !repeats.includes(member) && !(isAboutStall(member) && isAboutStall(lead));
     const lines = [...new Set(repeats.map(({ line }) => line))];
-    return { lead, others: members.filter(isNew), lines, fix: mergeFixes([lead, ...members]), members };
+    const fix = mergeFixes([lead, ...members]);
+    return { lead, severity: worst.severity, others: members.filter(isNew), lines, fix, members };
   });
 }
 

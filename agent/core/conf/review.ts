@@ -2,13 +2,14 @@
 import type { Advice, DesignFacts } from './advice/advice.ts';
 import { reviewDesign } from './advice/review-design.ts';
 import { consequencesOf, type Consequence } from './consequences/consequences.ts';
-import { syntaxErrorOf } from './diagnose.ts';
-import { dialectWarning, listProxmoxDoubts, noteKeptDialect } from './dialect.ts';
+import { engineErrorsOf, syntaxErrorOf } from './diagnose.ts';
+import { dialectWarning, listProxmoxDoubts, noteKeptDialect, recogniseDialect } from './dialect.ts';
 import { editOf } from './difference.ts';
 import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
 import { plannedChanges, reloadFindings, type PlannedChange } from './effects.ts';
 import { createFixGuard, guardProblems } from './guard-fixes.ts';
+import { tieToMisspellings } from './misspellings.ts';
 import { wholeNumber } from './model.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
 import { isFileWarning } from './refusals/file-warnings.ts';
@@ -53,6 +54,10 @@ export const isAboutReload = ({ rule }: Pick<Diagnostic, 'rule'>): boolean =>
 export const findFatalError = (problems: readonly Diagnostic[]): Diagnostic | null =>
   syntaxErrorOf(problems) ?? problems.find(({ rule }) => rule === 'too-many-nodes') ?? null;
 
+/** The program that the file was written for rejects it, also in a reload. */
+export const cannotRun = (text: string): boolean =>
+  engineErrorsOf(text, recogniseDialect(text).dialect).some(({ timeBomb }) => !timeBomb);
+
 const SEVERITIES = ['error', 'warning', 'info'];
 
 /** A forecast would use the default of such a timer, but the engine rejects the file. */
@@ -61,17 +66,21 @@ const hasUnreadableTimer = (text: string): boolean =>
     .flatMap((name) => entryAt(parse(text), 'totem', name) ?? [])
     .some(({ value }) => wholeNumber(value) === null);
 
+const addReviewProblems = (found: readonly Diagnostic[], text: string, facts: ReviewFacts): Diagnostic[] => [
+  ...weighByChange(found, text, facts),
+  ...(facts.isInferred === true ? listDoubts(text, facts, found) : []),
+  ...(facts.running === null ? [] : checkChange(facts.running, text, facts, found)),
+];
+
 /** Never throws. */
 export function reviewChange(text: string, facts: ReviewFacts): Review {
   const found = editProblems(text, facts);
   if (findFatalError(found) !== null)
     return { problems: found, isComplete: false, changes: null, consequences: [], timeline: null, advice: [] };
   const guard = createFixGuard(text, facts);
-  const ofFile = [
-    ...weighByChange(found, text, facts),
-    ...(facts.isInferred === true ? listDoubts(text, facts, found) : []),
-    ...(facts.running === null ? [] : checkChange(facts.running, text, facts, found)),
-  ];
+  const ofFile = tieToMisspellings(addReviewProblems(found, text, facts), text, (corrected) =>
+    addReviewProblems(editProblems(corrected, facts), corrected, facts),
+  );
   const ofProfile = facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts);
   const problems = [...guardProblems(ofFile, text, guard), ...ofProfile.map(guard)].sort(
     (a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line,

@@ -4,7 +4,7 @@ import { computed, useTemplateRef, watch } from 'vue';
 import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../../agent/core/conf/index.ts';
 import type { ReviewFacts } from '../../../agent/core/conf/index.ts';
 import type { ProfileId } from '../../../agent/core/conf/profiles.ts';
-import { findFatalError } from '../../../agent/core/conf/review.ts';
+import { cannotRun, findFatalError } from '../../../agent/core/conf/review.ts';
 import UndoButton from '../../shared/drafts/UndoButton.vue';
 import DiffPane from '../../shared/editor/DiffPane.vue';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
@@ -66,10 +66,11 @@ const programs = computed(() => [
 ]);
 const reader = computed(() => readerOf(program.value));
 const dialect = computed(() => reader.value.dialect);
-/** A file with broken syntax, or an empty one, is no basis for a comparison. */
+/** No cluster runs an empty file or a baseline that Corosync rejects, so neither is a basis for a comparison. */
 const running = computed(() => {
   const other = against.value.text;
-  return other.trim() !== '' && findFatalError(diagnose(other, { dialect: dialect.value })) === null ? other : null;
+  if (other.trim() === '' || findFatalError(diagnose(other, { dialect: dialect.value })) !== null) return null;
+  return comparedWith.value === '' && cannotRun(other) ? null : other;
 });
 const toSave = computed(() => (document.value === null ? '' : textToSave(document.value)));
 const facts = steady((): ReviewFacts => ({

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { CircleAlert, FileCode2, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
+import { groupProblems } from '../../../agent/core/conf/problem-groups.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import ConsequenceList from '../apply/ConsequenceList.vue';
 import { useClusterDraft } from '../configuration/cluster-draft.ts';
@@ -22,9 +23,10 @@ const summary = computed(() => {
   if (first === undefined) return draft.review.isComplete ? 'No setting changes.' : 'The text cannot be parsed.';
   return others.length === 0 ? first.sentence : `${first.sentence} ${count(others.length, 'more change')}.`;
 });
+/** One for each cause. */
 const problems = computed(() =>
-  draft.review.problems
-    .filter(({ severity }) => draft.isChanged && severity !== 'info')
+  groupProblems(draft.review.problems.filter(({ severity }) => draft.isChanged && severity !== 'info'))
+    .map(({ lead, severity }) => ({ ...lead, severity }))
     .toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error')),
 );
 /** Errors and a conflict have their own lines. */

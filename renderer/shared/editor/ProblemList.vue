@@ -35,12 +35,12 @@ const LABEL = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
     </p>
     <ul v-else class="stack-3">
       <FindingItem
-        v-for="({ lead, others, lines, fix }, index) in groups"
+        v-for="({ lead, severity, others, lines, fix }, index) in groups"
         :key="`${lead.rule} ${lead.line} ${index}`"
         class="problem"
-        :icon="ICON[lead.severity]"
-        :tone="lead.severity"
-        :label="LABEL[lead.severity]"
+        :icon="ICON[severity]"
+        :tone="severity"
+        :label="LABEL[severity]"
         :message="lead.message"
         :lines="lines"
         @reveal="emit('reveal', lead)"

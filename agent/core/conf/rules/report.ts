@@ -58,6 +58,8 @@ export interface Diagnostic extends Range {
   readonly rejectedBy?: OtherReader;
   /** Set for an error that lies in the change, and not in the file: an apply refuses it. */
   readonly isRefusal?: true;
+  /** The message of the misspelled name that causes it. */
+  readonly causedBy?: string;
   /** The directory that is missing. */
   readonly folder?: string;
   /** Set where the rule alone does not tell that it is about the time until a new membership forms, or about a changed nodeid. */
