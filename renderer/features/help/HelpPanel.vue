@@ -16,9 +16,8 @@ import { useFleet } from '../../shared/stores/fleet.ts';
 import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import TextInput from '../../shared/ui/TextInput.vue';
+import { findInManual } from './manual-index.ts';
 import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
-import type { Product } from './manual-plugin.ts';
-import { listPassages, searchManual } from './manual-search.ts';
 import ManualPage from './ManualPage.vue';
 import ManualText from './ManualText.vue';
 import ProductBadge from './ProductBadge.vue';
@@ -33,16 +32,7 @@ const hasCanvas = computed(
 );
 
 const query = ref('');
-const passages = computed(() => listPassages(PAGES));
-const product = computed((): Product | null => {
-  const capabilities = fleet.cluster?.capabilities;
-  if (capabilities?.proxmoxConfRules) return 'proxmox';
-  if (capabilities?.changeLive) return 'agent';
-  return capabilities?.pacemakerConfRules ? 'pacemaker' : null;
-});
-const results = computed(() =>
-  query.value.trim() === '' ? null : searchManual(passages.value, query.value, product.value),
-);
+const results = computed(() => (query.value.trim() === '' ? null : findInManual(query.value, fleet.cluster)));
 const place = computed(
   () => manualAt.value && redirectMergedPage({ ...manualAt.value, page: manualAt.value.page ?? CONTENTS }),
 );

@@ -7,8 +7,9 @@ import { route } from '../../shared/routing/route.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useGuests } from '../../shared/stores/guests.ts';
 import { addressEntry, fileEntry, namesOfThings, presentEntries, type Entry } from './entries.ts';
+import type { findManualEntries } from './manual-entries.ts';
 import { find } from './match.ts';
-import { inGroups, type Group } from './order.ts';
+import { inGroups, placeManual, type Group } from './order.ts';
 import { settingEntries } from './setting-entries.ts';
 import { keyCaps } from '../../shared/ui/shortcuts.ts';
 import ResetCountdown from '../../shared/ui/ResetCountdown.vue';
@@ -38,6 +39,7 @@ const emit = defineEmits<{ close: [] }>();
 /** Shown for each kind of thing while several kinds match. */
 const OF_EACH = 6;
 const OF_ONE = 30;
+const OF_MANUAL = 4;
 const RECENT_SHOWN = 5;
 const RECENT_BONUS = 12;
 
@@ -73,6 +75,9 @@ watch(
 );
 const settings = shallowRef<readonly Entry[]>([]);
 
+const searchManual = shallowRef<typeof findManualEntries>(() => []);
+void import('./manual-entries.ts').then((loaded) => (searchManual.value = loaded.findManualEntries));
+
 const { cluster } = fleet;
 const source = fleet.hosts.find(
   (host) =>
@@ -101,10 +106,15 @@ const groups = computed((): { readonly group: Group; readonly rows: readonly Row
     return !seen.has(name) && seen.add(name);
   });
   const inOrder = inGroups(text, different, names);
-  return inOrder.map(({ group, found: own }) => ({
+  const shown = inOrder.map(({ group, found: own }) => ({
     group,
     rows: own.slice(0, inOrder.length === 1 ? OF_ONE : OF_EACH).map(({ item, ranges }) => ({ entry: item, ranges })),
   }));
+  // The examples of the manual may have the name of a node, which says nothing about that node.
+  const isName = names.some((name) => name.toLowerCase().includes(text.toLowerCase()));
+  const sections = about.value !== null || isName ? [] : searchManual.value(text, cluster);
+  const manual = sections.slice(0, shown.length === 0 ? OF_ONE : OF_MANUAL).map((entry) => ({ entry, ranges: [] }));
+  return manual.length === 0 ? shown : shown.toSpliced(placeManual(inOrder), 0, { group: 'Manual', rows: manual });
 });
 
 const actionsOf = ({ id: thing }: Entry): readonly Entry[] =>
@@ -160,7 +170,8 @@ function showActions(): void {
 
 function open(entry: Entry | undefined): void {
   if (entry === undefined || entry.disabled === true) return;
-  if (entry.tone !== 'bad' || entry.group !== 'Actions') rememberRecent(entry.id);
+  // Only a query finds a section of the manual, so it could not be listed as recent.
+  if (entry.group !== 'Manual' && (entry.tone !== 'bad' || entry.group !== 'Actions')) rememberRecent(entry.id);
   emit('close');
   // After the focus has returned to the page, which the action may move.
   void nextTick(() => entry.run());
@@ -188,7 +199,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
             aria-autocomplete="list"
             :aria-controls="`${id}-list`"
             :aria-activedescendant="current === null ? undefined : `${id}-${chosen}`"
-            :placeholder="about === null ? 'Search nodes, addresses, settings, files, actions…' : 'Search actions…'"
+            :placeholder="about === null ? 'Search nodes, settings, files, actions, the manual…' : 'Search actions…'"
             autocomplete="off"
             spellcheck="false"
             autofocus
@@ -205,7 +216,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
               :key="row.entry.id"
               role="option"
               class="row"
-              :class="{ bad: row.entry.tone === 'bad' }"
+              :class="{ bad: row.entry.tone === 'bad', section: group === 'Manual' }"
               :aria-selected="row === current"
               :aria-disabled="row.entry.disabled"
               @mousemove="chosen = rows.indexOf(row)"
@@ -361,6 +372,18 @@ input::placeholder {
   min-width: 0;
   color: var(--text-faint);
   font: var(--type-s);
+}
+
+.section {
+  display: grid;
+  grid-template-columns: auto minmax(0, 1fr);
+  row-gap: 0;
+  padding-block: var(--gap-1);
+}
+
+.section .detail {
+  grid-column: 2;
+  justify-content: flex-start;
 }
 
 .keys {

@@ -19,7 +19,7 @@ import { useGuests } from '../../shared/stores/guests.ts';
 import { hostEntries } from '../hosts/host-menu.ts';
 import { markEntries } from '../color-and-read-only/mark-menu.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
-import { isAddress, parseAddress } from '../../shared/routing/address.ts';
+import { captureOf, isAddress, parseAddress } from '../../shared/routing/address.ts';
 import { goTo } from '../../shared/routing/route.ts';
 import { labelScreen, listScreens, SCREEN_LABELS } from '../../shared/routing/screens.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
@@ -62,6 +62,7 @@ const BONUS: Readonly<Record<Group, number>> = {
   Files: 0,
   Operations: 2,
   Actions: 0,
+  Manual: 0,
 };
 const OF_THING = -30;
 const DANGER = -60;
@@ -215,7 +216,7 @@ function clusterEntry(cluster: ClusterView, shown: ClusterView | null): Entry {
     icon: Network,
     bonus: BONUS.Clusters,
     also: 'cluster',
-    detail: `${quorumWords(cluster)}${cluster === shown ? ' · current' : ''}`,
+    detail: `${captureOf(cluster.id) === null ? '' : 'Capture · '}${quorumWords(cluster)}${cluster === shown ? ' · current' : ''}`,
     run: () => goTo({ screen: 'topology', rest: '', cluster: cluster.id }),
   };
 }

@@ -13,6 +13,7 @@ const GROUPS = [
   'Files',
   'Settings',
   'Operations',
+  'Manual',
 ] as const;
 export type Group = (typeof GROUPS)[number];
 
@@ -59,6 +60,10 @@ export function inGroups<Item extends Grouped>(
     .sort((a, b) => a.rank - b.rank)
     .map(({ group, found: own }) => ({ group, found: own }));
 }
+
+/** The place of the manual among the groups: below those that have the query's words, and above those that only have its letters. */
+export const placeManual = (groups: readonly FoundGroup<Grouped>[]): number =>
+  groups.findLastIndex(({ found }) => found.some(({ begins, isByTerm }) => begins || isByTerm)) + 1;
 
 /** Does every word of the query begin a word of the text, and not only a name in it? */
 function isMeant({ item: { text }, ranges, begins }: Found<Grouped>, names: readonly string[]): boolean {

@@ -19,16 +19,15 @@ watch(helpOpen, (open) => (open ? localStorage.setItem(OPEN, 'yes') : localStora
 /** The page and section at which the whole manual is open. A null page stands for its contents. */
 export const manualAt = shallowRef<{ readonly page: string | null; readonly anchor: string } | null>(null);
 
-export function showManual(): void {
+export function showManualAt(page: string | null, anchor = ''): void {
   helpOpen.value = true;
-  manualAt.value = { page: null, anchor: '' };
+  manualAt.value = { page, anchor };
 }
 
+export const showManual = (): void => showManualAt(null);
+
 /** `fault` is an id of the catalogue of faults. */
-export function explainFinding(fault: string): void {
-  helpOpen.value = true;
-  manualAt.value = { page: 'findings.md', anchor: fault };
-}
+export const explainFinding = (fault: string): void => showManualAt('findings.md', fault);
 
 /** Set until the help has put the cursor into its search field. A help that is still open from the last start leaves the focus alone. */
 export const helpWantsFocus = ref(false);
