@@ -1,4 +1,4 @@
-/** The lines that the simulated servers log about links, memberships and HA. Only a failure drill reads them. */
+/** The lines that the simulated servers log about links, memberships and HA. */
 import { effectiveTimers, parse } from '../../../agent/core/conf/index.ts';
 import type { EvidenceLine } from '../../../agent/core/incidents/incident.ts';
 import type { SimulatedCluster } from './cluster.ts';

@@ -54,8 +54,8 @@ export interface Procedure {
 export interface DriverTraits {
   /** HA, consoles, the screens of guests, new bridges and new images need real machines. Those of the demo are simulated. */
   readonly realMachines: boolean;
-  /** The nodes have no journal, so there are no incidents and no support bundle. */
-  readonly lacksLogs?: true;
+  /** The nodes cannot run the scripts of a support bundle. */
+  readonly lacksSupportBundle?: true;
   /** The votes of a QDevice are adjusted whenever a node joins or leaves. */
   readonly adjustsQDeviceVotes: boolean;
   /** A join removes the QDevice, and sets it up again if the number of nodes is even. */

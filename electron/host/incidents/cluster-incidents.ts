@@ -1,4 +1,5 @@
 /** Reads the logs of a cluster's hosts over SSH, with or without an agent there, and keeps them packed for the next call. */
+import { gzipSync } from 'node:zlib';
 import type { Explanation } from '../../../agent/core/incidents/incident.ts';
 import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
 import { findLines, type FoundLines, type LineQuery } from '../../../agent/core/incidents/nodes/raw-lines.ts';
@@ -54,16 +55,31 @@ export const logSources = (fleet: Fleet, clusterId: string): LogSource[] =>
     run: (script) => outputOn(hostId === null ? null : fleet.host(hostId), script),
   }));
 
+function findProxmoxDemo({ demos }: Fleet, clusterId: string): ProxmoxDemo | null {
+  const demo = demos.isOfProxmox(clusterId) ? demos.present?.demo : undefined;
+  return demo instanceof ProxmoxDemo ? demo : null;
+}
+
+/** The simulated servers run no scripts, so their lines are packed here as journalctl prints them. */
+function packDemoLog({ journal }: ProxmoxDemo, node: string, sinceMs: number): NodeLogs {
+  const lines = journal.flatMap((line) =>
+    line.node === node ? `${line.time} ${node} ${line.program}[1]: ${line.text}\n` : [],
+  );
+  const files = gzipSync(lines.join(''));
+  return { node, sinceMs, journal: [], files, cursor: null, isCut: false, isBusy: false, failure: null };
+}
+
 async function readAnew(fleet: Fleet, clusterId: string, sinceMs: number, last: Read | null): Promise<Read> {
-  if (fleet.cluster(clusterId).capabilities.lacksLogs)
-    throw new Error('The Proxmox VE demo has no logs. The Activity tab lists what has happened.');
   if (last !== null && last.sinceMs <= sinceMs && performance.now() - last.doneAt < FRESH_MS) return last;
   const { members } = fleet.cluster(clusterId);
   const sources = logSources(fleet, clusterId).map((source) => ({
     ...source,
     before: last?.logs.find(({ node }) => node === source.node),
   }));
-  const logs = await readNodeLogs(sources, sinceMs);
+  const demo = findProxmoxDemo(fleet, clusterId);
+  const logs = demo
+    ? members.map(({ name }) => packDemoLog(demo, name, sinceMs))
+    : await readNodeLogs(sources, sinceMs);
   const explanation = await explainNodes(logs, Date.now(), { nodelist: members, sinceMs });
   return { logs, explanation, sinceMs, doneAt: performance.now() };
 }
@@ -117,11 +133,10 @@ export function followLogs(
   nodes: readonly string[],
   range: Pick<LineQuery, 'sinceMs' | 'untilMs'>,
 ): () => Promise<Pick<FoundLines, 'lines'> & Pick<Explanation, 'notes'>> {
-  const demo = fleet.demos.isOfProxmox(clusterId) ? fleet.demos.present?.demo : undefined;
+  const demo = findProxmoxDemo(fleet, clusterId);
   let logs: readonly NodeLogs[] = [];
   return async () => {
-    if (demo instanceof ProxmoxDemo)
-      return { lines: demo.journal.filter(({ node }) => nodes.includes(node)), notes: [] };
+    if (demo !== null) return { lines: demo.journal.filter(({ node }) => nodes.includes(node)), notes: [] };
     const sources = logSources(fleet, clusterId)
       .filter(({ node }) => nodes.includes(node))
       .map(({ node, run }) => ({

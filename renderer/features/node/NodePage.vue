@@ -126,9 +126,7 @@ const versions = computed(() => {
           </dl>
           <p v-if="gap !== null" class="muted small-text breaks">{{ gap }}</p>
         </Part>
-        <Part v-if="!cluster.capabilities.lacksLogs" title="Past incidents"
-          ><NodeIncidents :cluster-id="cluster.id" :node="member.name" bare
-        /></Part>
+        <Part title="Past incidents"><NodeIncidents :cluster-id="cluster.id" :node="member.name" bare /></Part>
       </div>
 
       <GuestsPart v-if="cluster.capabilities.listGuests" :cluster="cluster" :member="member" />

@@ -18,14 +18,10 @@ import ClusterIncidents from './ClusterIncidents.vue';
 import ClusterLines from './ClusterLines.vue';
 import { dropped } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
-import { spanOf, SPANS, view as routedView, VIEWS, type View } from '../../shared/routing/timeline-views.ts';
+import { spanOf, SPANS, view, VIEWS, type View } from '../../shared/routing/timeline-views.ts';
 
 const fleet = useFleet();
 const log = useEventLog();
-
-const lacksLogs = computed(() => fleet.cluster?.capabilities.lacksLogs === true);
-const isOffered = (one: View): boolean => !lacksLogs.value || (one !== 'incidents' && one !== 'lines');
-const view = computed((): View => (isOffered(routedView.value) ? routedView.value : 'activity'));
 
 /** The count of new warnings moves from the sidebar to the view that has them. */
 const unread = ref(0);
@@ -39,7 +35,7 @@ watch(
 );
 
 const views = computed(() => [
-  ...VIEWS.filter(({ value }) => isOffered(value)).map(({ icon, text, value }) => ({
+  ...VIEWS.map(({ icon, text, value }) => ({
     icon,
     value,
     text: value === 'activity' && unread.value > 0 ? `${text} (${unread.value} new)` : text,
@@ -83,7 +79,7 @@ const SUBTITLES = {
         <Button :icon="FileUp" variant="ghost" data-testid="explain-files">Analyze logs</Button>
       </Menu>
       <Button
-        v-if="fleet.cluster !== null && view !== 'files' && !lacksLogs"
+        v-if="fleet.cluster !== null && view !== 'files' && !fleet.cluster.capabilities.lacksSupportBundle"
         :icon="Download"
         data-testid="save-report"
         @click="save()"

@@ -98,11 +98,7 @@ const state = computed(() => describeStatus(member.status));
 
     <MemberFacts :cluster="cluster" :member="member"><NodeGuests :node="member.name" /></MemberFacts>
 
-    <NodeIncidents
-      v-if="cluster.capabilities.isLive && !cluster.capabilities.lacksLogs"
-      :cluster-id="cluster.id"
-      :node="member.name"
-    />
+    <NodeIncidents v-if="cluster.capabilities.isLive" :cluster-id="cluster.id" :node="member.name" />
 
     <LinkGraphs
       v-if="cluster.capabilities.isLive && cluster.members.length > 1"

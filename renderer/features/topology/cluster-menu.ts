@@ -78,7 +78,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       : []),
     ...rollingEntries(cluster),
     ...resultEntries(cluster),
-    ...when(!cluster.capabilities.lacksLogs, reportEntry(clusterId)),
+    ...when(!cluster.capabilities.lacksSupportBundle, reportEntry(clusterId)),
     ...listCaptureEntries(cluster),
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',

@@ -76,8 +76,10 @@ test('it begins healthy, with HA, named guests, a bond and two switches', async 
   );
 });
 
-test('it says that it has no logs, and not that its nodes are silent', async () => {
-  await assert.rejects(api.incidents(cluster().id, 0), /demo has no logs/);
+test('its logs can be read, and have no incident at first', async () => {
+  const { incidents, notes } = await api.incidents(cluster().id, 0);
+  assert.deepEqual(incidents, []);
+  assert.doesNotMatch(notes.join(), /not responding/);
 });
 
 test('the review refuses a token timeout that HA cannot tolerate', async () => {

@@ -39,7 +39,7 @@ const withOwnHistory =
 
 export const simulatedProxmoxDriver: ClusterDriver = {
   type: 'demo',
-  traits: { ...real.traits, realMachines: false, lacksLogs: true, shareFiles: false },
+  traits: { ...real.traits, realMachines: false, lacksSupportBundle: true, shareFiles: false },
   lacksNetworkTest: true,
 
   openConf: withOwnHistory(real.openConf),
