@@ -55,10 +55,12 @@ const elsewhere = computed(() => {
       data-testid="cluster-card"
     >
       <span class="dot" aria-hidden="true"></span>
-      <!-- The blank separates the words for those who have the page read to them. -->
-      <Name class="name" :text="shown.name" />{{ ' ' }}
-      <!-- The strip above the page tells every other state. -->
-      <span v-if="shown.isToldHere" class="state">{{ shown.state }}</span>
+      <span class="words fills stack-0">
+        <!-- The blank separates the words for those who have the page read to them. -->
+        <Name class="name" :text="shown.name" />{{ ' ' }}
+        <!-- The strip above the page tells every other state. -->
+        <span v-if="shown.isToldHere" class="state truncate" :title="shown.state">{{ shown.state }}</span>
+      </span>
       <span
         v-if="elsewhere !== null"
         class="elsewhere"
@@ -71,8 +73,7 @@ const elsewhere = computed(() => {
   <!-- It holds the place of the demo's card, so that the links below do not move under the pointer. -->
   <div v-else-if="fleet.startingDemo !== null" class="choice quiet" inert>
     <span class="dot"></span>
-    <span class="name">demo</span>
-    <span class="state">Starting…</span>
+    <span class="words fills stack-0"><span class="name">demo</span><span class="state">Starting…</span></span>
   </div>
 </template>
 
@@ -82,7 +83,9 @@ const elsewhere = computed(() => {
   align-items: center;
   gap: 2px var(--gap-2);
   width: 100%;
-  padding: var(--gap-2) 10px;
+  /* The links below do not move when the status comes and goes. */
+  height: 46px;
+  padding: 0 10px;
   border: 1px solid var(--line);
   border-radius: var(--radius-2);
   background: var(--surface);
@@ -103,17 +106,10 @@ const elsewhere = computed(() => {
 }
 
 .name {
-  flex: 1;
-  min-width: 0;
   font-weight: 600;
 }
 
-/* A long status wraps, so that the name stays readable. */
 .state {
-  flex: none;
-  max-width: 40%;
-  overflow-wrap: anywhere;
-  text-align: right;
   color: var(--text-muted);
   font: var(--type-s);
 }
@@ -154,8 +150,7 @@ const elsewhere = computed(() => {
     padding: 0;
   }
 
-  .name,
-  .state,
+  .words,
   .elsewhere,
   .icon {
     display: none;

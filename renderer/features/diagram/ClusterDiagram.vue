@@ -90,8 +90,14 @@ const partitions = steady(() => nodes.map(({ partition }) => partition ?? null))
 const alarmed = steady(() => nodes.flatMap(({ alarm }, place) => (alarm === undefined ? [] : place)));
 const barNumbers = steady(() => [...linkNumbers.value, ...(device === null ? [] : [DEVICE_LINK])]);
 const allPorts = steady(() => (device === null ? ports : [...ports, ...listDevicePorts(nodes, device)]));
-/** `kept` are the last cards without arrivals, to which the diagram returns when a drag is cancelled. */
-const chosen = computed<{ readonly size: Size; readonly shown: Cards | null; readonly kept: Cards | null }>((last) => {
+interface Choice {
+  readonly size: Size;
+  readonly windowWidth: number;
+  readonly shown: Cards | null;
+  /** The last cards without arrivals, to which the diagram returns when a drag is cancelled. */
+  readonly kept: Cards | null;
+}
+const chosen = computed<Choice>((last) => {
   const room = {
     stage: size.value,
     nodes: sizing.value.length,
@@ -103,10 +109,13 @@ const chosen = computed<{ readonly size: Size; readonly shown: Cards | null; rea
     hasSparePlace: true,
   };
   const kept = last?.size === size.value ? last.kept : null;
+  // A pane that opens beside the diagram moves no card to another row.
+  const isNarrowed = last?.windowWidth === innerWidth && size.value.width < last.size.width;
+  const former = isNarrowed ? (last.shown?.layout ?? null) : null;
   const shown =
     (kept && keepCards(kept, sizing.value, linkNumbers.value, room)) ??
-    chooseCards(sizing.value, linkNumbers.value, room, maxLines);
-  return { size: size.value, shown, kept: hasArrivals.value ? (kept ?? shown) : shown };
+    chooseCards(sizing.value, linkNumbers.value, room, maxLines, former);
+  return { size: size.value, windowWidth: innerWidth, shown, kept: hasArrivals.value ? (kept ?? shown) : shown };
 });
 const fitting = computed(() => chosen.value.shown);
 /** Null while the table is shown. */

@@ -120,13 +120,14 @@ export function keepCards(kept: Cards, nodes: readonly CardNode[], links: readon
 
 /**
  * A stage that is too low for any layout scrolls. Null if it is too narrow for the smallest cards. `maxLines`: a card gets as many of
- * these lines as fit, and at least one.
+ * these lines as fit, and at least one. With `former`, smaller cards in their former rows are better than larger ones in other rows.
  */
 export function chooseCards(
   nodes: readonly CardNode[],
   links: readonly number[],
   room: Room,
   maxLines = 0,
+  former: NetworkLayout | null = null,
 ): Cards | null {
   const withLines = (lines: number, rows: readonly Cards['rows'][]) =>
     STYLES.filter((style) => rows.includes(style.rows)).map((style) => ({ ...style, lines }));
@@ -137,7 +138,8 @@ export function chooseCards(
     ...withLines(Math.min(1, maxLines), ['all', 'one']).filter(({ rows }) => maxLines > 1 || rows === 'one'),
   ];
   const chips = withLines(0, ['none']);
-  const rounds: readonly (readonly [readonly CardStyle[], mayScroll: boolean])[] = [
+  const rounds: readonly (readonly [readonly CardStyle[], mayScroll: boolean, keepsRows?: boolean])[] = [
+    [former === null ? [] : cards, false, true],
     [cards, false],
     [room.nodes <= MAX_SCROLLING_CARDS ? withLines(Math.min(1, maxLines), ['one']) : [], true],
     [chips, false],
@@ -145,12 +147,14 @@ export function chooseCards(
   ];
   // The button that adds a node gives up its place before the cards lose anything.
   const spares = room.hasNodeSlot === true ? [true, false] : [room.hasSparePlace === true];
-  for (const [styles, mayScroll] of rounds)
+  for (const [styles, mayScroll, keepsRows] of rounds)
     for (const style of styles) {
       const { addresses, card, names } = measureCard(nodes, links, style);
       for (const hasSparePlace of spares) {
         const layout = layOutNetwork({ ...room, card, hasSparePlace, mayScroll });
-        if (layout !== null) return { ...style, chosenFor: room.nodes, layout, names, addresses };
+        const hasMoved = layout?.places.some(({ isAbove }, index) => isAbove !== former?.places[index]?.isAbove);
+        if (layout !== null && !(keepsRows && hasMoved))
+          return { ...style, chosenFor: room.nodes, layout, names, addresses };
       }
     }
   return null;

@@ -26,12 +26,15 @@ const tried = ref(false);
 const saving = useCall();
 const problems = computed(() => (tried.value ? hostProblems(form) : {}));
 
+const split = (): void => void Object.assign(form, splitAddress(form.address));
+// A pasted address is split at once. A typed one may still be incomplete, so it waits until the field is left.
 watch(
   () => form.address,
-  (typed) => Object.assign(form, splitAddress(typed)),
+  (now, before) => now.length > before.length + 1 && split(),
 );
 
 async function save(): Promise<void> {
+  split();
   tried.value = true;
   if (Object.keys(hostProblems(form)).length > 0) return;
   const saved = await saving.run(async () => {
@@ -61,6 +64,7 @@ async function save(): Promise<void> {
           :error="problems.address ?? null"
           placeholder="10.0.0.11"
           autofocus
+          @focusout="split()"
         />
         <TextField v-model="form.port" label="Port" :error="problems.port ?? null" inputmode="numeric" />
       </div>

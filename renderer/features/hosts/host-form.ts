@@ -38,7 +38,8 @@ export function hostProblems({ address, port, user, jump }: HostForm): HostProbl
     problems.address = typed.includes('@')
       ? 'Enter only the address here. The user name has its own field.'
       : 'A host name or an IP address cannot contain spaces or special characters.';
-  }
+  } else if (typed.split(':').length === 2)
+    problems.address = 'Enter only the address here. The port has its own field.';
   const number = Number(port.trim());
   if (!/^\d+$/.test(port.trim()) || number < 1 || number > 65535) problems.port = 'Enter a number from 1 to 65535.';
   if (!/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/.test(user.trim())) {
@@ -62,10 +63,18 @@ export function hostOf({ address, port, user, identityFile, jump, name }: HostFo
   };
 }
 
-/** `root@10.0.0.5:2222` in the address field, split into the parts that it has; null for a plain address. */
+const TARGET = /^(?:([^\s@:]+)@)?(?:\[([\w:%.]+)\](?::(\d+))?|([\w.-]+)(?::(\d+))?|((?:[\da-f]*:){2}[\w:%.]*))$/i;
+const PORT_OPTION = /\s+-p\s*(\d+)/;
+
+/** `root@10.0.0.5:2222` or an ssh command in the address field, split into the parts that it has; null for a plain address. */
 export function splitAddress(typed: string): Partial<HostForm> | null {
-  const found = /^(?:ssh\s+)?([^\s@:]+)@([A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(?::(\d+))?$/.exec(typed.trim());
-  if (found === null) return null;
-  const [, user = '', address = '', port] = found;
-  return { user, address: address.replace(/^\[|\]$/g, ''), ...(port !== undefined && { port }) };
+  const target = typed
+    .trim()
+    .replace(PORT_OPTION, '')
+    .replace(/^ssh(?:\s+|:\/\/)/, '');
+  const [, user, bracketed, portOfBracketed, name, portOfName, ipv6] = TARGET.exec(target) ?? [];
+  const address = bracketed ?? name ?? ipv6;
+  const port = portOfBracketed ?? portOfName ?? PORT_OPTION.exec(typed)?.[1];
+  if (address === undefined || address === typed.trim()) return null;
+  return { ...(user !== undefined && { user }), address, ...(port !== undefined && { port }) };
 }

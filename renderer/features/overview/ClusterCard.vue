@@ -6,7 +6,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { describeAlarm } from '../../../agent/core/health/presenter/alarm.ts';
 import { isExplainedByTrial } from '../../../agent/core/health/trial-scope.ts';
 import { useNow } from '../../shared/design/environment.ts';
-import { fragmentOf } from '../../shared/routing/address.ts';
+import { captureOf, fragmentOf } from '../../shared/routing/address.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { brokenIn } from '../../shared/words/member-links.ts';
 import { nodeFacts } from '../diagram/node-facts.ts';
@@ -26,11 +26,13 @@ const guests = computed(() => {
   const known = cluster.members.flatMap((member) => member.guests ?? []);
   return known.length === 0 ? null : known.reduce((sum, one) => sum + one, 0);
 });
-const repair = computed(() => (cluster.health.isSound ? null : offerRepair(cluster)));
+const isCapture = computed(() => captureOf(cluster.id) !== null);
+const repair = computed(() => (cluster.health.isSound || isCapture.value ? null : offerRepair(cluster)));
 const now = useNow();
-const alarm = computed(() => describeAlarm(cluster.health.alarm, now.value));
+const alarm = computed(() => describeAlarm(cluster.health.alarm, isCapture.value ? undefined : now.value));
 const about = computed(() =>
   [
+    ...(isCapture.value ? ['Not live'] : []),
     cluster.simulated === true ? 'Simulated' : softwareWords(cluster),
     count(cluster.members.length, 'node'),
     ...(guests.value === null ? [] : [count(guests.value, 'guest')]),

@@ -35,6 +35,7 @@ onMounted(() => {
     hideUnchangedRegions: { enabled: true, contextLineCount: 4 },
     renderOverviewRuler: false,
   });
+  editor.onDidUpdateDiff(() => requestAnimationFrame(revealEdit));
   nameSides();
   hoversOutliveEditors();
   show();
@@ -45,6 +46,24 @@ function nameSides(): void {
   const [left, right] = names ?? ['Left file', 'Right file'];
   editor?.getOriginalEditor().updateOptions({ ariaLabel: left });
   editor?.getModifiedEditor().updateOptions({ ariaLabel: right });
+}
+
+const isVersion = (text: string, from: number, to: number): boolean =>
+  from === to && /^\s*config_version\s*:/.test(text.split('\n')[from - 1] ?? '');
+
+/** Every apply changes config_version, which must not push the user's edit out of sight. */
+function revealEdit(): void {
+  const edit = editor
+    ?.getLineChanges()
+    ?.find((change) => !isVersion(after, change.modifiedStartLineNumber, change.modifiedEndLineNumber));
+  if (edit === undefined) return;
+  const { modifiedEndLineNumber: end, modifiedStartLineNumber: start } = edit;
+  // A deletion has no line of its own, and starts at the line above it.
+  editor?.revealLinesInCenterIfOutsideViewport(
+    Math.max(1, start),
+    end || start + 1,
+    monaco.editor.ScrollType.Immediate,
+  );
 }
 
 function show(): void {

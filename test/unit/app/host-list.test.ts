@@ -60,7 +60,12 @@ test('a host goes by the name of its node, unless the user typed another', () =>
 test('an account that is typed before the address leaves the port that was entered', () => {
   assert.deepEqual(splitAddress('admin@10.0.0.5'), { user: 'admin', address: '10.0.0.5' });
   assert.deepEqual(splitAddress('admin@[fe80::1]:2222'), { user: 'admin', address: 'fe80::1', port: '2222' });
-  assert.equal(splitAddress('10.0.0.5'), null);
+  for (const typed of ['root@db-1:2222', 'ssh://root@db-1:2222', 'ssh -p 2222 root@db-1', 'ssh root@db-1 -p2222'])
+    assert.deepEqual(splitAddress(typed), { user: 'root', address: 'db-1', port: '2222' }, typed);
+  assert.deepEqual(splitAddress('db-1:2222'), { address: 'db-1', port: '2222' });
+  assert.deepEqual(splitAddress('root@fd00::22'), { user: 'root', address: 'fd00::22' });
+  for (const plain of ['10.0.0.5', 'fd00::22', '1:2:3:4:5:6:7:8', 'db:'])
+    assert.equal(splitAddress(plain), null, plain);
 });
 
 /** ssh2 makes one key in 128 wrong (electron/lab/keys.ts), so this tries until a key signs. */

@@ -11,7 +11,7 @@ import { findLinkFaults } from '../../../renderer/features/configuration/canvas/
 import { findLiveParts } from '../../../renderer/features/configuration/canvas/live-nodes.ts';
 import { shortenAddresses } from '../../../renderer/features/diagram/short-addresses.ts';
 import { describeSubnet } from '../../../renderer/features/diagram/subnets.ts';
-import { tracePort, type Box } from '../../../agent/core/conf/diagram/network-layout.ts';
+import { tracePort, type Box, type NetworkLayout } from '../../../agent/core/conf/diagram/network-layout.ts';
 import type { BrokenPair } from '../../../renderer/shared/words/member-links.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 
@@ -176,4 +176,20 @@ test('one more node moves no card of Topology, whatever the size of the cluster'
       assert.deepEqual(grown?.layout.places.slice(0, count), cards.layout.places, `${count} nodes, ${stage.width} px`);
       assert.ok(count > 8 || cards.rows === 'all', `${count} nodes have their addresses at ${stage.width} px`);
     }
+});
+
+test('a pane beside the diagram moves no card to another row', () => {
+  const choose = (count: number, width: number, former: NetworkLayout | null = null): NetworkLayout => {
+    const room = { stage: { width, height: 560 }, nodes: count, links: 2, summaryHeight: 80, hasSparePlace: true };
+    return chooseCards(toCards(createNodes(count, 2)), [0, 1], room, 3, former)?.layout ?? assert.fail();
+  };
+  const listSides = ({ places }: NetworkLayout): boolean[] => places.map(({ isAbove }) => isAbove);
+  for (const [count, wide, narrow] of [
+    [3, 704, 647],
+    [4, 884, 759],
+  ] as const) {
+    const former = choose(count, wide);
+    assert.notDeepEqual(listSides(choose(count, narrow)), listSides(former));
+    assert.deepEqual(listSides(choose(count, narrow, former)), listSides(former));
+  }
 });

@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { GripVertical, Network, Plus, Scale, Table2 } from '@lucide/vue';
+import { GripVertical, Network, Pencil, Plus, Scale, Table2 } from '@lucide/vue';
 import { computed } from 'vue';
 import Button from '../../../shared/ui/Button.vue';
 import { offersQDevice } from '../../../shared/words/qdevice-words.ts';
@@ -31,7 +31,7 @@ const hint = computed(() => {
   if (selectedNodes === 1) return 'Double-click to edit. Shift+click selects more nodes.';
   return draft.cluster === null
     ? 'Double-click to add a node or to edit.'
-    : 'Double-click to edit. Edits go into a draft.';
+    : 'Double-click a node or a link to edit. Edits go into a draft.';
 });
 </script>
 
@@ -64,7 +64,8 @@ const hint = computed(() => {
       <GripVertical class="icon-12" aria-hidden="true" /><Scale class="icon-14" aria-hidden="true" />QDevice
     </button>
     <slot />
-    <p class="hint truncate faint small-text" :role="whatIfHint || selectedNodes > 1 ? 'status' : undefined">
+    <Pencil v-if="isEditable" class="icon-14 muted" aria-hidden="true" />
+    <p class="hint truncate muted small-text" :role="whatIfHint || selectedNodes > 1 ? 'status' : undefined">
       <span>{{ hint }}</span>
     </p>
     <Button

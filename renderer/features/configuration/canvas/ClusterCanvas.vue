@@ -37,7 +37,7 @@ const props = defineProps<{
   whatIfHint: string | null;
   /** Why there is no file to edit. */
   whyLocked?: string | undefined;
-  /** The tools appear only with the pointer or the focus. */
+  /** The place for another link appears only with the pointer or the focus. */
   isCalm?: boolean;
 }>();
 const emit = defineEmits<{
@@ -300,7 +300,6 @@ defineExpose({ focus, perform });
     </Menu>
     <CanvasTools
       v-model:wants-table="wantsTable"
-      class="tool"
       :draft="draft"
       :is-editable="isEditable"
       :what-if-hint="whatIfHint"

@@ -3,6 +3,7 @@ import { computed, ref, shallowRef, watch } from 'vue';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { knownFactsOf } from '../../apply/known-facts.ts';
 import { backend } from '../../../shared/connection/backend.ts';
+import { captureOf } from '../../../shared/routing/address.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import { useToasts } from '../../../shared/stores/toasts.ts';
 import { steady } from '../../../shared/ui/steady.ts';
@@ -17,7 +18,10 @@ export function useComparison(own: () => LocalDocument | null) {
   const options = steady(() => [
     { value: '', text: 'Baseline' },
     ...others.value.map((document) => ({ value: `file ${document.id}`, text: local.labelOf(document) })),
-    ...fleet.clusters.map(({ id, name }) => ({ value: `cluster ${id}`, text: `Cluster ${name}` })),
+    ...fleet.clusters.map(({ id, name }) => ({
+      value: `cluster ${id}`,
+      text: `${captureOf(id) === null ? 'Cluster' : 'Capture of'} ${name}`,
+    })),
   ]);
   /** A file that is closed, and a cluster that is removed, give way to the baseline. */
   const chosen = computed({

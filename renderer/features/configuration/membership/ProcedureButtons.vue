@@ -34,7 +34,7 @@ const reasons = computed(() => [...new Set(buttons.value.flatMap(({ why }) => wh
       v-for="({ edit, label, why }, index) in buttons"
       :key="index"
       size="s"
-      variant="primary"
+      :variant="edit.kind.startsWith('remove-') ? 'secondary' : 'primary'"
       :disabled="why !== null"
       @click="procedures.start(cluster, edit)"
     >
