@@ -148,12 +148,11 @@ test('the result tells of the watchdog that has reset the victim, and not of an 
     isLive: true,
     observation,
   }));
+  const seen = assessCluster({ hosts }) ?? assert.fail();
   const drill = measure(LOST);
   const describe = (ageS: number): string => {
     const failure = { ...(drill.measured.failure ?? assert.fail()), atMs: (NOW_S - ageS) * 1000 };
-    return describeVictim({ ...drill, measured: { ...drill.measured, failure } }, assessCluster({ hosts }).facts).join(
-      ' ',
-    );
+    return describeVictim({ ...drill, measured: { ...drill.measured, failure } }, seen.facts).join(' ');
   };
   assert.match(describe(670), /^db1 was reset by its watchdog at .* db1 booted at /);
   assert.equal(describe(100), '');

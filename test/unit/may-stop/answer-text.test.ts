@@ -12,6 +12,7 @@ const FACTS = stopFacts({ cluster: see(() => ({})).facts, guests: [], details: n
 const guest = (vmid: number, more: Partial<StopGuest> = {}): StopGuest => ({
   vmid,
   name: `g${vmid}`,
+  kind: 'vm',
   memory: 1,
   runs: true,
   ...more,
