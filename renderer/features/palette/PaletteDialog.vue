@@ -217,6 +217,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
               role="option"
               class="row"
               :class="{ bad: row.entry.tone === 'bad', section: group === 'Manual' }"
+              :aria-label="group === 'Manual' ? row.entry.text : undefined"
               :aria-selected="row === current"
               :aria-disabled="row.entry.disabled"
               @mousemove="chosen = rows.indexOf(row)"

@@ -61,9 +61,12 @@ export function inGroups<Item extends Grouped>(
     .map(({ group, found: own }) => ({ group, found: own }));
 }
 
-/** The place of the manual among the groups: below those that have the query's words, and above those that only have its letters. */
+/** The manual follows the first group, which Enter opens, and all that have the query's words. It precedes those that only have its letters. */
 export const placeManual = (groups: readonly FoundGroup<Grouped>[]): number =>
-  groups.findLastIndex(({ found }) => found.some(({ begins, isByTerm }) => begins || isByTerm)) + 1;
+  Math.max(
+    0,
+    groups.findLastIndex(({ found }) => found.some(({ begins, isByTerm }) => begins || isByTerm)),
+  ) + 1;
 
 /** Does every word of the query begin a word of the text, and not only a name in it? */
 function isMeant({ item: { text }, ranges, begins }: Found<Grouped>, names: readonly string[]): boolean {

@@ -37,7 +37,11 @@ const inPalette =
   async (page) => {
     await page.getByTestId('open-palette').click();
     await page.getByRole('combobox', { name: 'Search or run a command' }).fill(text);
-    return page.getByRole('option').filter({ hasText: entry }).first();
+    return page
+      .getByRole('group', { name: /^(?!Manual$)/ })
+      .getByRole('option')
+      .filter({ hasText: entry })
+      .first();
   };
 
 const button =

@@ -111,7 +111,8 @@ test('every screen says that it is simulated and has something to show, and offe
     'install the agent',
   ]) {
     await page.getByTestId('palette').getByRole('combobox').fill(words);
-    assert.deepEqual(await page.getByTestId('palette').getByRole('option', { name: impossible }).allInnerTexts(), []);
+    const groups = page.getByTestId('palette').getByRole('group', { name: /^(?!Manual$)/ });
+    assert.deepEqual(await groups.getByRole('option', { name: impossible }).allInnerTexts(), []);
   }
   await page.keyboard.press('Escape');
 });

@@ -187,12 +187,15 @@ async function closeDialog(): Promise<void> {
   await view.page.getByRole('dialog').waitFor({ state: 'detached' });
 }
 
-/** Types into the palette, and returns the texts of its entries. */
+/** Types into the palette, and returns the texts of its entries, without the sections of the manual. */
 async function search(query: string): Promise<string[]> {
   const { page } = view;
   if ((await page.getByTestId('palette').count()) === 0) await page.getByTestId('open-palette').click();
   await page.getByRole('combobox', { name: 'Search or run a command' }).fill(query);
-  return page.locator('[role="option"] > .text.whole-name, [role="option"] > .text > .unseen').allTextContents();
+  return page
+    .locator('[role="group"]:not([aria-label="Manual"])')
+    .locator('[role="option"] > .text.whole-name, [role="option"] > .text > .unseen')
+    .allTextContents();
 }
 
 async function open(query: string, title: RegExp): Promise<void> {
