@@ -1,4 +1,5 @@
 /** Collects the facts for the plan of a drill. Changes nothing, except for a test message in the log of each node. */
+import { listNames } from '../../../agent/core/conf/named-node.ts';
 import { counted } from '../../../agent/core/counted.ts';
 import { victimOf, type DrillPlan, type DrillRequest } from '../../../agent/core/drill/drill.ts';
 import { DLM_SETTINGS_SHELL, listDlmHazards } from '../../../agent/core/drill/hazards.ts';
@@ -81,6 +82,20 @@ async function checkWatch({ simulated }: ClusterView, { watch }: DrillRequest): 
   return isUp ? [] : [`${watch.address} accepts no connection from this computer on port ${watch.port}.`];
 }
 
+/** Nodes that fail for the same reason share its sentence. */
+async function checkBlocks(nodes: readonly AskedNode[], { blocks }: DrillPlan): Promise<string[]> {
+  const failures = await Promise.all(
+    nodes.map(async ({ name, shell }) => {
+      const block = blocks.find(({ node }) => node === name);
+      const reason = block && (await shell(checkBlockScript(block)).then(() => undefined, messageOf));
+      return reason === undefined ? [] : [{ name, reason }];
+    }),
+  );
+  return [...Map.groupBy(failures.flat(), ({ reason }) => reason)].map(([reason, same]) =>
+    withFullStop(`${listNames(same)} cannot block packets: ${reason}`),
+  );
+}
+
 /** `ownOperation`: the drill that asks, after it has moved guests. Throws a sentence for a fault that this cluster cannot have. */
 export async function prepareDrill(
   context: DrillContext,
@@ -129,19 +144,8 @@ export async function prepareDrill(
     ...asked.flat(),
   ];
   const plan = planDrill({ facts, checks: shown.health.checks, forecast, obstacles, warnings }, request);
-  const unable = await Promise.all(
-    nodes.flatMap(({ name, shell }) =>
-      plan.blocks
-        .filter(({ node }) => node === name)
-        .map((block) =>
-          orReason(
-            `${name} cannot block packets`,
-            shell(checkBlockScript(block)).then(() => []),
-          ),
-        ),
-    ),
-  );
+  const unable = await checkBlocks(nodes, plan);
   const ofDemo = cluster.simulated && request.guests === 'shut-down' && plan.unprotected.guests.length > 0;
-  const refusals = [...plan.refusals, ...unable.flat(), ...(ofDemo ? ['The demo can only migrate guests.'] : [])];
+  const refusals = [...plan.refusals, ...unable, ...(ofDemo ? ['The demo can only migrate guests.'] : [])];
   return sanitized({ ...plan, refusals });
 }

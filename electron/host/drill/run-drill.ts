@@ -5,7 +5,7 @@ import { listAffected, victimOf, type Drill, type DrillOutcome } from '../../../
 import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { blockScript, markScript, passScript, UNBLOCK_SCRIPT } from '../../../agent/core/drill/scripts.ts';
-import { listAway, listMissing, listRunningWorkloads } from '../../../agent/core/drill/workloads.ts';
+import { describeVictim, listAway, listMissing, listRunningWorkloads } from '../../../agent/core/drill/workloads.ts';
 import { findDoubleStarts } from '../../../agent/core/health/cluster/workloads.ts';
 import { fullSentence } from '../../../agent/core/procedure.ts';
 import { messageOf } from '../../../agent/core/result.ts';
@@ -188,7 +188,8 @@ export async function endDrill(ports: DrillPorts, drill: Drill, outcome: DrillOu
   const away = facts === undefined ? [] : listAway(drill, listRunningWorkloads(facts));
   // A command exits when it sees the outcome, and must leave no mark behind.
   await context.operations.lock.release(drill.id);
-  return ports.save({ outcome, endedMs, uncleaned, away, waitsFor: null });
+  const reasons = [...outcome.reasons, ...(facts === undefined ? [] : describeVictim(drill, facts))];
+  return ports.save({ outcome: { ...outcome, reasons }, endedMs, uncleaned, away, waitsFor: null });
 }
 
 export function describeStop({ faultMs, request }: Drill): DrillOutcome {
