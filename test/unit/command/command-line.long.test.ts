@@ -192,7 +192,7 @@ test('damaged settings stay as they are, and refuse a change because they may ha
 });
 
 test('every command names a damaged file and its copy once, and the result of check still comes first', async () => {
-  const path = user.write('.config/ringmaster/shutdowns.json', '{"version": 1, "shut');
+  const path = user.write('.config/ringmaster/off-nodes.json', '{"version": 1, "shut');
   const notice = new RegExp(
     `^ringmaster: ${path} was damaged\\..* A copy is kept as ${path}\\.damaged-\\w{8}\\.`,
     'gm',
