@@ -12,7 +12,7 @@ import { bytes, count } from '../../../shared/words/time.ts';
 import { doingNow, runs, type GuestState } from '../../../shared/words/guest-facts.ts';
 import GuardedButton from '../../../shared/ui/GuardedButton.vue';
 import type { GuestPlace } from '../place.ts';
-import type { Action } from '../guest-obstacles.ts';
+import { findObstacle, type Action } from '../guest-obstacles.ts';
 import { whyNot } from '../why-not.ts';
 import BackupsPart from './BackupsPart.vue';
 import FirewallPart from './FirewallPart.vue';
@@ -42,8 +42,10 @@ const { details, error } = useDetails({
 
 const canEdit = computed(() => place.capabilities.editGuests);
 const why = (action: Action): string | null => whyNot(place, guest, action);
-/** The reason why nothing can change stands once, above all parts. This app's own operations are told by the state. */
-const whyNothing = computed(() => (canEdit.value && state.tone !== 'accent' ? why('set') : null));
+/** The guest's own obstacle stands once, above all parts. The state tells this app's operations, and the bars above the page the cluster's obstacles. */
+const whyNothing = computed(() =>
+  canEdit.value && state.tone !== 'accent' ? findObstacle(place, guest, 'set') : null,
+);
 /** QEMU still writes to a disk that has left the guest's file, and the node refuses a snapshot without it (take-snapshot.ts). */
 const lostDisk = computed(() =>
   details.value?.pending.find(({ key, now }) => {
