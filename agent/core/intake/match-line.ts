@@ -97,12 +97,15 @@ export interface Wrapping {
   readonly breaksWords: boolean;
 }
 
+const TERMINAL_WIDTH = 80;
+
 export function measureWrapping(lines: readonly string[]): Wrapping {
   // No program can wrap a long address.
   const lengths = lines.flatMap((line) => (/\S\s+\S/.test(line) ? line.length : []));
   const width = lengths.reduce((most, length) => Math.max(most, length), 0);
   const full = lengths.filter((length) => length === width).length;
-  return { width, breaksWords: full > lengths.filter((length) => length < width - 1 && length > width - 6).length };
+  const nearlyFull = lengths.filter((length) => length < width - 1 && length > width - 6).length;
+  return { width, breaksWords: full > nearlyFull && (full > 3 || width === TERMINAL_WIDTH) };
 }
 
 const MIN_WIDTH = 40;

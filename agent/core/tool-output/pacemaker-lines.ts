@@ -38,6 +38,6 @@ export const OLD_FAILURE = String.raw`${ACTION} \(node=(?<node>${NAME}),[^()]*\)
 /** Pacemaker 2.1.2 and later word a failure as a sentence. */
 export const WORDED_FAILURE = String.raw`(?<resource>${NAME}) (?:\S+-interval )?${OPERATION} on (?<node>${NAME}) (?:returned '(?<result>[^']*)'|could not be executed)`;
 
-export const FENCING = String.raw`(?<toolAction>reboot|turning off|off|unfencing|fencing) of (?<node>${NAME}) (?:for \S+ )?(?:by \S+ )?(?:for \S+ )?(?<state>failed|pending|successful)\b`;
+export const FENCING = String.raw`(?<toolAction>reboot|turning off|off|unfencing|fencing) of (?<node>${NAME}) (?:for \S+ )?(?:by \S+ )?(?:for \S+ )?(?:last )?(?<state>failed|pending|successful)\b`;
 export const FAIL_COUNT = String.raw`(?<resource>${NAME}): migration-threshold=(?<threshold>\w+)(?: fail-count=(?<count>\w+))?`;
 export const BAN = String.raw`(?<id>\S+) prevents (?<resource>${NAME}) from running (?<toolRole>as \w+ )?on (?<node>${NAME})`;

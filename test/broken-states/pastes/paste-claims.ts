@@ -1,7 +1,7 @@
 /** Compares the answer to a paste with the real state of its cluster. It shares no code with the app. Pure. */
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import type { Answer } from '../../unit/intake/assess-text.ts';
-import { hasSplitBrain } from '../oracle.ts';
+import { findQuoratePartitions, hasSplitBrain } from '../oracle.ts';
 import { parseReadings, type NodeReading } from '../tool-output.ts';
 import type { PastedState } from './recorded-pastes.ts';
 
@@ -17,7 +17,10 @@ function isMissed({ corosync: own, name }: NodeReading, nodes: readonly NodeRead
 }
 
 /** Tells whether the real state has this fault. A fault that is not listed is never right in these states. */
-function isTrue({ fault, nodes: names, subjects = [] }: Finding, { name: state, tools, type }: PastedState): boolean {
+function isTrue(
+  { fault, message, nodes: names, subjects = [] }: Finding,
+  { name: state, tools, type }: PastedState,
+): boolean {
   const nodes = parseReadings(tools);
   const named = nodes.filter(({ name }) => names.map(toName).includes(name));
   const holds = (test: (node: NodeReading) => boolean): boolean =>
@@ -29,9 +32,11 @@ function isTrue({ fault, nodes: names, subjects = [] }: Finding, { name: state, 
     'printed-trouble': () => true,
     'no-quorum': () => holds(({ corosync }) => corosync?.votes?.isQuorate !== true),
     'node-absent': () => holds((node) => isMissed(node, nodes)),
-    'split-brain': () => hasSplitBrain(nodes),
+    'split-brain': () => findQuoratePartitions(nodes).length > 1,
     'running-twice': () => hasSplitBrain(nodes),
-    'forced-quorum': () => state.startsWith('quorum forced'),
+    'forced-quorum': () =>
+      holds(({ corosync }) => (corosync?.votes?.expected ?? nodes.length) < nodes.length) &&
+      (!message.includes('is forced') || state.includes('quorum forced')),
     'link-down': () => nodes.some(({ corosync }) => corosync?.links.some(({ down }) => down.length > 0)),
     stopped: () => holds(({ corosync }) => corosync === null),
     'pacemaker-stopped': () => holds(({ pacemaker }) => pacemaker === null),

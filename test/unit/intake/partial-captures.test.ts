@@ -165,6 +165,12 @@ test('an old crm report without a nodelist has the nodes of its CIB, and lists t
   assert.deepEqual([nodes, notes], ['hp1 member, hp2 member, hp3 absent', 'Not used: dlm_dump.txt.']);
 });
 
+test('Pacemaker as a plugin of Corosync 1 runs without pacemakerd', async (context) => {
+  const sysstats = CRM_REPORT['report/hp1/sysstats.txt'].replace('/usr/sbin/pacemakerd', '/usr/lib/heartbeat/crmd');
+  const { faults } = await review(context, toFiles({ ...CRM_REPORT, 'report/hp1/sysstats.txt': sysstats }));
+  assert.deepEqual(faults, (await review(context, toFiles(CRM_REPORT))).faults);
+});
+
 test('outputs that are cut off, or of different times, show no fault', async (context) => {
   const cut = await review(
     context,

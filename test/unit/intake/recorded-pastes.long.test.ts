@@ -7,6 +7,7 @@ import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { shuffle } from '../../broken-states/choose.ts';
 import { findFalseStatements, findLostTrouble } from '../../broken-states/pastes/paste-claims.ts';
 import { loadPastes, RIGS, type PastedOutput, type PastedState } from '../../broken-states/pastes/recorded-pastes.ts';
+import { listRecordings } from '../../broken-states/recorded-views.ts';
 import { assessText, type Answer } from './assess-text.ts';
 import { COPIES, shorten, withoutPrompts } from './copies.ts';
 
@@ -24,6 +25,8 @@ const summarize = ({ headline, nodes, quotes, sentences }: Answer): string[] =>
   [headline, nodes, ...sentences, ...quotes.map((quote) => quote.replaceAll(' ', ''))].map((text) =>
     text.toLowerCase(),
   );
+
+const isStatus = (text: string): boolean => recognizeText(text).kind === 'status';
 
 function check(state: PastedState, chance: Chance): string[] {
   const outputs = pickOutputs(state, chance);
@@ -51,7 +54,7 @@ function check(state: PastedState, chance: Chance): string[] {
     ...judge('without prompts', bare),
     ...copies.flatMap(([name, copy]) => {
       const copied = copy(status, chance);
-      const isRecognized = recognizeText(copied).kind === recognizeText(status).kind;
+      const isRecognized = isStatus(copied) === isStatus(status);
       return isRecognized
         ? compare(name, assessText(copied), original)
         : `${name}: it is taken for another kind of text`;
@@ -75,3 +78,28 @@ for (const rig of RIGS) {
     assert.equal(mistakes.length, 0, mistakes.join('\n'));
   });
 }
+
+const COMMANDS: Readonly<Record<string, string>> = { quorum: 'corosync-quorumtool -s', links: 'corosync-cfgtool -s' };
+
+/** The recordings of the generated states have only these two outputs. */
+const listOutputs = (tools: Readonly<Record<string, string>>): PastedOutput[] =>
+  Object.entries(tools).flatMap(([node, text]) =>
+    text.split(/^@@ /m).flatMap((part) => {
+      const [, name = '', output = ''] = /^(\S+) \d+\n([^]*)/.exec(part) ?? [];
+      const command = COMMANDS[name];
+      return command === undefined ? [] : { node, command, output };
+    }),
+  );
+
+for (const type of ['pcs', 'proxmox'] as const)
+  test(`the outputs of Corosync in the generated states of ${type} get no false statement, and lose no trouble`, () => {
+    const mistakes = listRecordings(type).flatMap(({ broken, description: name, id, origin }, index) => {
+      if (broken === null) return [];
+      const state = { type, name, origin, tools: broken.tools, outputs: listOutputs(broken.tools) };
+      return [state.outputs, pickOutputs(state, seeded(index + 1))].map(toPaste).flatMap((text) => {
+        const answer = assessText(text);
+        return [...findFalseStatements(answer, state), ...findLostTrouble(answer, text)].map((own) => `${id}: ${own}`);
+      });
+    });
+    assert.deepEqual(mistakes, []);
+  });

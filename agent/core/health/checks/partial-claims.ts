@@ -3,10 +3,11 @@
  * not exist. So a rule is silent here unless this file admits it, and no check passes. Pure.
  */
 import { isOrAre } from '../../counted.ts';
+import type { Facts } from '../cluster/facts.ts';
 import { entryOf } from '../faults/catalogue.ts';
 import { CHECK_IDS, type Finding } from '../finding.ts';
 import type { FaultId } from '../finding-ids.ts';
-import type { FactName } from '../observation/observation.ts';
+import { valueOf, type FactName } from '../observation/observation.ts';
 import type { CheckResult } from './answers.ts';
 import { listSome, SHOW_SCORES } from './pacemaker-words.ts';
 
@@ -48,6 +49,30 @@ const adviseOnLrm = (found: Finding): Finding => ({
   },
 });
 
+/** Only the node's own corosync.conf tells a forced quorum from a shorter nodelist. */
+function doubtForcing(found: Finding, { hosts }: Facts): Finding {
+  const own = hosts.filter(({ name }) => found.nodes.includes(name));
+  if (own.some(({ observation }) => (valueOf(observation.diskConf) ?? valueOf(observation.sharedConf)) !== null))
+    return found;
+  const lead = `Corosync on ${listSome(found.nodes)} expects fewer votes than the other outputs show.`;
+  const detail = 'Quorum was forced there, or its corosync.conf lists fewer nodes.';
+  const remedy = { text: 'Compare corosync.conf on all nodes, before you reconnect any of them.' };
+  return {
+    ...found,
+    lead,
+    detail,
+    message: `${lead} ${detail}`,
+    summary: 'Expected votes differ',
+    fix: 'remedy',
+    remedy,
+  };
+}
+
+const REWORDINGS: Partial<Record<FaultId, (found: Finding, facts: Facts) => Finding>> = {
+  'lrm-dead': adviseOnLrm,
+  'forced-quorum': doubtForcing,
+};
+
 /** Without the constraints, nothing tells which of these resources waits for which. */
 function joinUnexplained(same: readonly Finding[]): Finding[] {
   const [first] = same;
@@ -74,14 +99,14 @@ function joinUnexplained(same: readonly Finding[]): Finding[] {
   ];
 }
 
-export function keepShownFindings(findings: readonly Finding[]): Finding[] {
+export function keepShownFindings(findings: readonly Finding[], facts: Facts): Finding[] {
   const { shown = [], unexplained = [] } = Object.groupBy(
     findings.filter(isAdmitted),
     ({ fault, resource, severity }) =>
       fault === 'ha-not-running' && severity === 'warning' && resource !== undefined ? 'unexplained' : 'shown',
   );
   return [
-    ...shown.map((found) => (found.fault === 'lrm-dead' ? adviseOnLrm(found) : found)),
+    ...shown.map((found) => REWORDINGS[found.fault ?? 'other']?.(found, facts) ?? found),
     ...joinUnexplained(unexplained),
   ];
 }

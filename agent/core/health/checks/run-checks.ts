@@ -55,7 +55,9 @@ export function runChecks(facts: Facts): CheckedCluster {
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
   const { contest, isPartial = false } = facts.cluster;
-  const all = isPartial ? keepShownFindings([...found, ...ofNodes]) : excusePlannedFaults([...found, ...ofNodes], facts.cluster);
+  const all = isPartial
+    ? keepShownFindings([...found, ...ofNodes], facts)
+    : excusePlannedFaults([...found, ...ofNodes], facts.cluster);
   const causes = addFencingStories(joinAbsences(nestEffects(all), facts), facts).map((cause) =>
     deferAdvice(markAverting(cause, facts), contest),
   );

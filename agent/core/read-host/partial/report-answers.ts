@@ -13,9 +13,9 @@ const PACKAGE = new RegExp(
   'gm',
 );
 
-/** The command follows the processor time, and in a tree the marks of its branch. */
+/** The command follows the processor time, and in a tree the marks of its branch. As a plugin of Corosync 1, Pacemaker has only crmd. */
 const PROCESS = new RegExp(
-  `\\d:\\d\\d [ |\\\\_]*(?:/\\S*/)?(corosync|${DAEMONS.replaceAll(' ', '|')})(?:[: ]|$)`,
+  `\\d:\\d\\d [ |\\\\_]*(?:/\\S*/)?(corosync|crmd|${DAEMONS.replaceAll(' ', '|')})(?:[: ]|$)`,
   'gm',
 );
 
@@ -91,7 +91,9 @@ function listOwnTexts(host: ReadHost, names: readonly string[]): Record<string, 
       lastTextOf(host, 'datacenter')
         .match(/^(?:migration|replication).*/gm)
         ?.join('\n') ?? '',
-    running: hasProcesses ? `${[...processes.matchAll(PROCESS)].map(([, name]) => name).join('\n')}\n` : '',
+    running: hasProcesses
+      ? `${[...processes.matchAll(PROCESS)].map(([, name]) => (name === 'crmd' ? 'pacemakerd' : name)).join('\n')}\n`
+      : '',
     cmap: cmap.has('totem.version') ? (parts.cmap ?? '') : '',
   };
 }

@@ -107,9 +107,12 @@ function placeNameless(hosts: SentHost[], outputs: readonly ToolOutput[]): ToolO
   };
   const placed = only === undefined ? [] : own.filter(fits);
   only?.outputs.push(...placed);
-  // Without any other host, one stands in for the trouble that a tool has printed.
+  // Unless another output has a state or trouble, a host stands in for the trouble that a tool has printed.
+  const isAlone = [...hosts.flatMap((host) => host.outputs), ...shared].every(
+    (other) => other.troubles.length === 0 && !isOfCluster(other) && other.kind !== 'quorum' && other.kind !== 'links',
+  );
   const needsHost = (output: ToolOutput): boolean =>
-    output.kind === 'standalone' || (hosts.length + shared.length === 0 && output.troubles.length > 0);
+    output.kind === 'standalone' || (isAlone && output.troubles.length > 0);
   const failures = own.filter((output) => !placed.includes(output) && needsHost(output));
   // Two partitions have different DCs.
   const byDc = Map.groupBy(shared, ({ text }) => /Current DC: (?!NONE)(\S+)/.exec(text)?.[1]);
