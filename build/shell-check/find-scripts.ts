@@ -34,7 +34,8 @@ const SENTENCE = /^(?:(?:\. )?[A-Z][A-Za-z]*[,:]?|the|its) |\{\{ |^…(?::| is| 
 const MESSAGE = /"|[.:,](?: |$)|\s(?:is|are|was|has|had|does|did|cannot|could|failed|the|its|of|for|on|and|with)\s/;
 /** The names of constants, functions and fields that hold shell, and of the functions that send it. */
 export const HOLDS_SHELL = /^(?:script|shell|command)$|[a-z](?:Script|Shell)$|(?:^|_)(?:SCRIPT|SHELL)$/;
-const SENDS_SHELL = /(?:^|\.)#?(?:exec|sh|shell|asRoot)$|^withValues$/;
+/** RegExp has a method exec too. */
+const SENDS_SHELL = /^(?!\/|[A-Z_\d]+\.|new RegExp)(?:[^]*\.)?#?(?:exec|sh|shell|asRoot)$|^withValues$/;
 
 export function listTexts(literal: Literal): string[] {
   const parts = ts.isTemplateExpression(literal)
@@ -81,9 +82,11 @@ export function isShell(node: ts.Node): node is Literal {
   const isCommand =
     hasValues && (/\$\{quote(?:All)?\(/.test(node.getText()) || PROGRAMS.has(words.split(' ')[0] ?? ''));
   if (!isCommand && !SYNTAX.test(words) && !standsAsShell(node)) return false;
-  // String.replace() has $1 too.
-  const isReplacement = ts.isCallExpression(node.parent) && /\.replace(?:All)?$/.test(node.parent.expression.getText());
-  return !isReplacement && !isSkipped(node);
+  // A text that is searched for is no command, and String.replace() has $1 too.
+  const isSearched =
+    ts.isCallExpression(node.parent) &&
+    /\.(?:replace|replaceAll|includes|startsWith|endsWith)$/.test(node.parent.expression.getText());
+  return !isSearched && !isSkipped(node);
 }
 
 /** Completes a string that is a part of a command, and ends a library that stands in front of one. */

@@ -68,7 +68,11 @@ interface Owner {
 /** Such a module collects the variables of a job in several objects. */
 const writesSettings = ({ text }: ts.SourceFile): boolean => /\basVariables\(|\bwithValues\('',/.test(text);
 
-function findOwners(scripts: readonly Script[], sources: readonly ts.SourceFile[]): Map<ts.Node, Owner> {
+function findOwners(
+  scripts: readonly Script[],
+  sources: readonly ts.SourceFile[],
+  checker: ts.TypeChecker,
+): Map<ts.Node, Owner> {
   const byPlace = new Map(scripts.map((script) => [script.literal ?? script.file, script]));
   const owners = new Map<ts.Node, Owner>();
   for (const statement of sources.flatMap(({ statements }) => [...statements])) {
@@ -80,8 +84,8 @@ function findOwners(scripts: readonly Script[], sources: readonly ts.SourceFile[
       if (ts.isObjectLiteralExpression(node)) {
         const isPassed =
           callee === 'withValues' || callee === 'defineFunctions' || writesSettings(statement.getSourceFile());
-        for (const { name } of isPassed ? node.properties : [])
-          owner.names.add(`${callee === 'defineFunctions' ? '' : '$'}${name?.getText()}`);
+        for (const { name } of isPassed ? checker.getTypeAtLocation(node).getProperties() : [])
+          owner.names.add(`${callee === 'defineFunctions' ? '' : '$'}${name}`);
         continue;
       }
       const text = node.getText().slice(1, -1);
@@ -98,6 +102,7 @@ function findOwners(scripts: readonly Script[], sources: readonly ts.SourceFile[
   return owners;
 }
 
+const isLibrary = (node: ts.Node): boolean => node.getSourceFile().fileName.startsWith(LIBRARIES);
 const isTopLevel = (node: ts.Node): boolean => !ts.isSourceFile(node) && ts.isSourceFile(node.parent);
 
 /** The sets of names that each script can rely on. */
@@ -110,17 +115,24 @@ function findScopes(owners: ReadonlyMap<ts.Node, Owner>, checker: ts.TypeChecker
       )
       .flatMap((name) => ts.findAncestor(findDeclaration(checker, name), isTopLevel) ?? [])
       .filter((found) => owners.has(found));
-  const scopes = new Map<Script, ReadonlySet<string>[]>();
-  for (const [{ fileName }, statements] of Map.groupBy(owners.keys(), (statement) => statement.getSourceFile())) {
-    if (fileName.startsWith(LIBRARIES)) continue;
+  const listJoined = (statements: readonly ts.Node[]): ts.Node[] => {
     // The iteration of a set also visits the statements that it adds.
     const joined = new Set(statements);
     for (const statement of joined)
       for (const other of mentions.getOrInsertComputed(statement, listMentioned)) joined.add(other);
-    const parts = [...joined].flatMap((statement) => owners.get(statement) ?? []);
+    return [...joined];
+  };
+  const scopes = new Map<Script, ReadonlySet<string>[]>();
+  const share = (statements: readonly ts.Node[]): void => {
+    const parts = statements.flatMap((statement) => owners.get(statement) ?? []);
     const names = new Set(parts.flatMap((part) => [...part.names]));
     for (const script of parts.flatMap((part) => part.scripts)) scopes.getOrInsert(script, []).push(names);
-  }
+  };
+  const senders = [...owners.keys()].filter((statement) => !isLibrary(statement));
+  // A module shares its names, but each statement must add the libraries that it needs.
+  for (const statements of Map.groupBy(senders, (statement) => statement.getSourceFile()).values())
+    share(listJoined(statements).filter((statement) => !isLibrary(statement)));
+  for (const statement of senders) share(listJoined([statement]));
   return scopes;
 }
 
@@ -129,7 +141,7 @@ export function findUndefinedNames(
   sources: readonly ts.SourceFile[],
   checker: ts.TypeChecker,
 ): Finding[] {
-  const owners = findOwners(scripts, sources);
+  const owners = findOwners(scripts, sources, checker);
   const scopes = findScopes(owners, checker);
   const ofHost = [...owners].filter(([statement]) => statement.getSourceFile().fileName.startsWith('electron/host/'));
   const hostNames = new Set(ofHost.flatMap(([, { names }]) => [...names]));

@@ -14,7 +14,7 @@ function flagFinding({ flag, on }: StoppingDaemons['flags'][number]): GateFindin
   const name = flag.replace(/^pause..$/, 'pause');
   const remedy = {
     text: 'Clear the flag.',
-    commands: [`ceph osd ${on === null ? `unset ${name}` : `unset-group ${name} ${quote(on)}`}`],
+    commands: [`ceph osd ${on === null ? `unset ${quote(name)}` : `unset-group ${quote(name)} ${quote(on)}`}`],
   };
   return NEVER.test(flag)
     ? prevents('ceph', `Ceph has ${flag} set`, message, remedy)

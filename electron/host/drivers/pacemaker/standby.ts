@@ -64,11 +64,8 @@ export async function requestPacemakerStandby(
   const state = () => pacemakerHa(fleet, survey.view.id);
   const before = await state();
   if (begins && before.isPaused && before.resources.length > 0) throw new Error(HA_IN_MAINTENANCE_MODE);
-  const said = await requestOnAnyNode(
-    survey,
-    node,
-    `${pacemakerShell(node)}\n${begins ? PACEMAKER_BEGINS : PACEMAKER_ENDS}`,
-  );
+  const script = `${pacemakerShell(node)}\n${begins ? PACEMAKER_BEGINS : PACEMAKER_ENDS}`;
+  const said = await requestOnAnyNode(survey, node, script);
   const [name] = said ?? [];
   if (name === undefined || said?.at(-1) === NOT_OURS) return null;
   return async () => {
