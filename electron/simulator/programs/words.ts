@@ -50,7 +50,8 @@ function sourceOf({ kind, text }: Piece): string {
 
 function pathsOf(scope: Scope, field: readonly Piece[]): string[] {
   let paths = [''];
-  for (const [index, source] of field.map(sourceOf).join('').split('/').entries()) {
+  // RegExp.escape() puts a backslash before each slash.
+  for (const [index, source] of field.map(sourceOf).join('').split('\\/').entries()) {
     const pattern = new RegExp(`^${source}$`);
     const isHidden = (name: string): boolean => name.startsWith('.') && !source.startsWith('\\.');
     paths = paths.flatMap((path) => {
