@@ -189,7 +189,7 @@ function readFailure(line: Line): Tag[] {
   if (resource === undefined) return [];
   const [, notExecuted, why] = /could not be executed \(([^:)]*)(?:: (.*))?\)/i.exec(text) ?? [];
   const status = /status='?([\w ]+)/i.exec(text)?.[1] ?? notExecuted ?? 'complete';
-  const reason = /exit-?reason='(.*?)'(?:,|$)|returned '[^']*' \((.*)\) at | because '(.*)' at /i
+  const toolReason = /exit-?reason='(.*?)'(?:,|$)|returned '[^']*' \((.*)\) at | because '(.*)' at /i
     .exec(text)
     ?.slice(1)
     .join('');
@@ -198,7 +198,7 @@ function readFailure(line: Line): Tag[] {
       op_key: `${resource}_${toolOperation === 'probe' ? 'monitor' : toolOperation}_0`,
       node,
       exitstatus: /^Timed Out$/i.test(status) ? status : (result ?? status),
-      exitreason: why ?? reason?.replace(/^none$/i, ''),
+      exitreason: why ?? toolReason?.replace(/^none$/i, ''),
       status,
     }),
   ];

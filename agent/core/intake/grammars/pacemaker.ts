@@ -58,7 +58,7 @@ const SUMMARY_FORMS: readonly LineForm[] = [
   },
   {
     pattern:
-      '(?:WARNING: |error: |Error: )?(?:No stonith devices and stonith-enabled is not false|Resource start-up disabled since no (?:STONITH|fencing) resources have been defined)',
+      '(?:WARNING: |error: |Error: )?(?:No stonith devices and stonith-enabled is not false|Resource start-up disabled since no (?:STONITH|fencing) resources have been defined|Either configure some or disable (?:STONITH|fencing) with the (?:stonith|fencing)-enabled option|NOTE: Clusters with shared data need (?:STONITH|fencing) to ensure data integrity)',
     begins: true,
     trouble: 'no-fence-device',
   },

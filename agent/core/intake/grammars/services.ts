@@ -58,7 +58,7 @@ export const CLUSTER_UNIT = /^(?:corosync|pacemaker|pve|sbd$|pcsd$|dlm$|watchdog
 
 const LOGGED_ERROR =
   /\b(?:crit|error|emerg|alert|fatal)\b|\b(?:failed|unable|cannot|can't|could not|not met|timed out)\b/i;
-const rateLogged = ({ message = '' }: Groups) => (LOGGED_ERROR.test(message) ? 'logged' : undefined);
+const rateLogged = ({ output = '' }: Groups) => (LOGGED_ERROR.test(output) ? 'logged' : undefined);
 
 /** Pacemaker starts and stops other units, so only their failure is trouble. */
 function findStoppedUnit(lines: readonly ReadLine[]): Trouble[] {
@@ -104,15 +104,15 @@ export const UNIT: Grammar = {
       end: ' ago',
       place: 1,
     },
-    { pattern: 'Condition: (?<message>.*)', trouble: rateLogged },
-    { pattern: String.raw`[└├─│|+ -]*(?<message>Condition\w+=.* not met)`, trouble: rateLogged },
+    { pattern: 'Condition: (?<output>.*)', trouble: rateLogged },
+    { pattern: String.raw`[└├─│|+ -]*(?<output>Condition\w+=.* not met)`, trouble: rateLogged },
     {
       pattern:
         '(?:Docs|Process|Main PID|Tasks|Memory|Mem peak|CPU|CGroup|Duration|Invocation|Drop-In|Status|Job|IP|IO|TriggeredBy): |[└├│|]|-\\d|man:|https?:',
       isOpen: true,
     },
     {
-      pattern: String.raw`(?<month>\S+) \d\d? \d\d:\d\d:\d\d (?<host>\S+) (?<program>[^\s:]+):(?<message>.*)`,
+      pattern: String.raw`(?<month>\S+) \d\d? \d\d:\d\d:\d\d (?<host>\S+) (?<program>[^\s:]+):(?<output>.*)`,
       isOpen: true,
       place: 2,
       isUnused: true,
