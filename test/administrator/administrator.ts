@@ -12,7 +12,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { findAttempt, listRemedyButtons } from '../../renderer/features/health/remedy-buttons.ts';
 import { findRepair } from '../../renderer/shared/stores/repair-buttons.ts';
 import { isOnTrial } from '../../renderer/shared/words/trial-words.ts';
-import { addSpareNode, doTask, pressButton, type Move } from './moves.ts';
+import { addSpareNode, doTask, FIX_NETWORK, pressButton, type Move } from './moves.ts';
 import { readCluster, type Desk } from './site.ts';
 
 const MAX_STEPS = 20;
@@ -79,7 +79,10 @@ function listMoves(desk: Desk): Move[] {
       ? []
       : pressButton(desk, { text: offer.text, does: { kind: 'repair', offer } });
   const ofPanel = listOpen(cluster).map(({ finding }) => listMovesFor(desk, finding));
-  return [...ofAlarm, ...(ofPanel.find(({ length }) => length > 0) ?? [])];
+  const moves = [...ofAlarm, ...(ofPanel.find(({ length }) => length > 0) ?? [])];
+  // Advice that asks for a working network needs it before its button.
+  const ofNetwork = moves.filter(({ name }) => name === FIX_NETWORK);
+  return ofNetwork.length > 0 ? ofNetwork : moves;
 }
 
 function describePage(desk: Desk): string {

@@ -11,6 +11,8 @@ export interface Move {
   run(): Promise<unknown>;
 }
 
+export const FIX_NETWORK = 'fix the network';
+
 const OPERATION_MS = 20 * 60_000;
 
 async function finish({ app, log }: Desk, started: Promise<{ operation: string }>): Promise<void> {
@@ -83,7 +85,7 @@ export function pressButton(desk: Desk, { does, text }: Pick<RemedyButton, 'does
 
 export function doTask({ site }: Desk, task: ManualTask): Move[] {
   if (task.kind === 'fix-network')
-    return site.isNetworkCut() ? [{ name: 'fix the network', run: () => site.fixNetwork() }] : [];
+    return site.isNetworkCut() ? [{ name: FIX_NETWORK, run: () => site.fixNetwork() }] : [];
   if (task.kind === 'power-off')
     return task.nodes
       .filter((node) => site.stateOf(node) === 'running')

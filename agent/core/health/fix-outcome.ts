@@ -58,6 +58,9 @@ function whyUnread({ fault, sources }: FixTarget, { assessment, checkup }: Fresh
   return unchecked === undefined ? null : `${unchecked.node}: ${unchecked.reason}`;
 }
 
+/** HA that works again may turn out to have too few nodes for a failover. No fix can add one. */
+const lacksNodes = ({ fault }: Finding): boolean => fault === 'no-node-left';
+
 /** `isKnown` marks the findings that the caller reports by itself. They do not count against this fix. */
 export function evaluateFix(
   target: FixTarget,
@@ -78,7 +81,7 @@ export function evaluateFix(
     overlap(names, subjects) &&
     (finding === undefined
       ? subjects.length === 0 || subjects.some((name) => !unread.includes(name))
-      : !isKnown(finding));
+      : !isKnown(finding) && !lacksNodes(finding));
   const results = verdict.checks.find(({ id }) => id === target.check)?.results.filter(isRelevant) ?? [];
   const failed = results.find(({ answer }) => answer === 'no')?.finding;
   if (failed !== undefined) return { state: 'fails', finding: failed };

@@ -197,7 +197,7 @@ const CHANGES: readonly Rule[] = [
   // The model freezes guests only while HA is disarmed.
   [/lrm_status\.new && mv /, () => ''],
   [/^request_disarm$/m, ({ cluster }) => void (cluster.isDisarmed = true)],
-  [/^arm_ha$/m, ({ cluster }) => void (cluster.isDisarmed = false)],
+  [/^arm_ha$|^ha-manager crm-command arm-ha$/m, ({ cluster }) => void (cluster.isDisarmed = false)],
   [
     /node-maintenance (enable|disable) (\S+)/,
     ({ cluster }, action, name = '') => void (cluster.server(name).isInMaintenance = action === 'enable'),
