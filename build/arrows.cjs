@@ -60,7 +60,7 @@ const featureFloors = [
   'health',
   'addresses|bridge',
   'apply',
-  'captures|color-and-read-only|console|demo|help|support-report',
+  'captures|color-and-read-only|console|demo|help|monitoring-key|support-report',
 ];
 
 /** The folders of renderer/shared. Each may import those after it, and none beside it. */

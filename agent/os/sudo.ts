@@ -8,7 +8,9 @@ import type { Readable, Writable } from 'node:stream';
 
 /** The markers contain no `%`, which sudo expands in its prompt (sudo(8), -p). */
 const ASKS = Buffer.from('[ringmaster: sudo asks]');
-const BEGINS = Buffer.from('[ringmaster: begins]');
+/** The installed scripts of monitoring keys print this too, so it must not change. */
+export const OUTPUT_MARK = '[ringmaster: begins]';
+const BEGINS = Buffer.from(OUTPUT_MARK);
 const NO_SUDO = Buffer.from('[ringmaster: no sudo]');
 const SIGNS = [ASKS, BEGINS, NO_SUDO];
 /** Marks the beginning of a script's output on standard output. */

@@ -22,6 +22,9 @@ interface MayStopOptions extends LoginOptions {
 
 const EXIT_CODES = { yes: EXIT.ok, 'yes-but': EXIT.warning, no: EXIT.critical } as const;
 
+const NEEDS_ROOT =
+  'The votes allow it, but a monitoring key cannot ask whether the workloads can move, or whether a backup or a storage needs the node. Log in as root for that.';
+
 export function addMayStopCommand(program: Command): void {
   const command = program
     .command('may-stop')
@@ -60,6 +63,7 @@ async function answer(wanted: readonly string[], options: MayStopOptions): Promi
     const said = await session.inTime(askMayStop(session, cluster.id, nodeIds, ending));
     const { gaps, isComplete } = session.requireCluster();
     if (!isComplete && said.answer !== 'no') throw new Error(gaps.join(' '));
+    if (cluster.capabilities.isMonitored === true && said.answer !== 'no') throw new Error(NEEDS_ROOT);
     if (options.json === true) {
       const findings = said.findings.map((one) => ({ id: one.id, severity: one.severity, text: findingText(one) }));
       const nodes = members.map(({ name }) => name);
@@ -80,10 +84,15 @@ export async function askMayStop(
   const readCluster = () => client.snapshot().clusters.find(({ id }) => id === clusterId);
   const othersOf = (nodeId: number): number[] => nodeIds.filter((other) => other !== nodeId);
   // Without quorum the guests may be unknown, and the answer says so.
-  const [listed, details] = await Promise.all([
-    readCluster()?.capabilities.listGuests === true ? client.api.guests(clusterId).catch(() => null) : { guests: [] },
-    Promise.all(nodeIds.map((nodeId) => client.api.askBeforeStop(clusterId, nodeId, othersOf(nodeId)))),
-  ]);
+  const isMonitored = readCluster()?.capabilities.isMonitored === true;
+  const [listed, details] = isMonitored
+    ? [null, []]
+    : await Promise.all([
+        readCluster()?.capabilities.listGuests === true
+          ? client.api.guests(clusterId).catch(() => null)
+          : { guests: [] },
+        Promise.all(nodeIds.map((nodeId) => client.api.askBeforeStop(clusterId, nodeId, othersOf(nodeId)))),
+      ]);
   const cluster = readCluster();
   if (cluster === undefined) throw new Error('This cluster no longer exists.');
   const known = { cluster: cluster.facts, verdict: cluster.health, guests: listed?.guests ?? null };

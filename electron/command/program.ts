@@ -5,6 +5,7 @@ import { addApplyCommand } from './apply.ts';
 import { addCheckCommand } from './check.ts';
 import { addDrillCommand } from './drill.ts';
 import { addMayStopCommand } from './may-stop.ts';
+import { addMonitoringKeyCommand } from './monitoring-key.ts';
 import { progress } from './output.ts';
 import { addPlanCommand } from './plan.ts';
 import { addShutdownCommands } from './shutdown.ts';
@@ -20,7 +21,14 @@ export function createProgram(): Command {
     .exitOverride()
     .configureOutput({ outputError: (text) => progress(withoutValue(text).trimEnd()) });
   const changes = [addPlanCommand, addApplyCommand, addDrillCommand, addShutdownCommands];
-  for (const add of [addCheckCommand, addAcknowledgeCommand, addMayStopCommand, ...changes, addWatchCommand])
+  for (const add of [
+    addCheckCommand,
+    addAcknowledgeCommand,
+    addMayStopCommand,
+    ...changes,
+    addWatchCommand,
+    addMonitoringKeyCommand,
+  ])
     add(program);
   return program;
 }

@@ -4,6 +4,7 @@
  */
 import type { EventEntry, Task, TaskQuery } from '../../agent/rpc/api.ts';
 import type { CaptureCalls, CaptureView } from './api/captures.ts';
+import type { MonitoringKeyCalls } from './api/monitoring-keys.ts';
 import type { ClusterView, LeftoverCalls } from './api/clusters.ts';
 import type { CommandCalls } from './api/commands.ts';
 import type { ConfCalls } from './api/conf.ts';
@@ -42,6 +43,7 @@ export type * from './api/hosts.ts';
 export type * from './api/lab.ts';
 export type * from './api/local-files.ts';
 export type * from './api/membership.ts';
+export type * from './api/monitoring-keys.ts';
 export type * from './api/network.ts';
 export type * from './api/off-nodes.ts';
 export type * from './api/operations.ts';
@@ -130,6 +132,7 @@ export interface BackendApi
   extends
     BridgeCalls,
     CaptureCalls,
+    MonitoringKeyCalls,
     CommandCalls,
     ConfCalls,
     ConsoleCalls,

@@ -4,6 +4,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import type { FetchRuntime } from './agent/bootstrap.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { whyRefused } from '../../agent/core/guard/guard.ts';
 import { worstFirst } from '../../agent/core/health/finding.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
@@ -20,7 +21,8 @@ import { Drills } from './drill/drills.ts';
 import { findMissedChanges, noteVersions } from './drivers/adopted/missed-changes.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
-import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
+import { capabilitiesOf, requireFeature, restrictToMonitoring } from './drivers/capabilities.ts';
+import { shareMonitoringKeys } from './monitoring-key/monitoring-keys.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { diagnoseCluster } from './drivers/repair/run-repair.ts';
 import { Shutdowns } from './drivers/shutdown/shutdowns.ts';
@@ -121,7 +123,13 @@ export class HostApp {
     this.#operations = openOperations(options, () => context, {
       changed: reassess,
       warn,
-      begun: (view) => this.#ownTasks.begin(view),
+      begun: (view) => {
+        const noteEnd = this.#ownTasks.begin(view);
+        return (end) => {
+          noteEnd(end);
+          shareMonitoringKeys(this.#fleet, end).catch((error: unknown) => warn(messageOf(error)));
+        };
+      },
     });
     // A command prints the notices itself.
     this.#damage = isVisit ? undefined : new DamageNotices(options.settingsDirectory, options.warnings ?? [], changed);
@@ -168,7 +176,10 @@ export class HostApp {
       event: (host, entry) => this.#event(host, entry),
       step: (host, operation, step) =>
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
-      capabilities: (cluster) => capabilitiesOf(driverOf(cluster)),
+      capabilities: (cluster, isMonitored) => {
+        const all = capabilitiesOf(driverOf(cluster));
+        return isMonitored ? restrictToMonitoring(all, cluster.adopted === null) : all;
+      },
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
       operationOn: (clusterId) => ({
         ...this.#operations.changingCluster(clusterId),

@@ -10,6 +10,7 @@ import OtherNodesDialog from '../features/hosts/OtherNodesDialog.vue';
 import RemoveHostDialog from '../features/hosts/RemoveHostDialog.vue';
 import UninstallAgentDialog from '../features/hosts/UninstallAgentDialog.vue';
 import CreateDialog from '../features/join/CreateDialog.vue';
+import MonitoringKeyDialog from '../features/monitoring-key/MonitoringKeyDialog.vue';
 import MarkDialog from '../features/color-and-read-only/MarkDialog.vue';
 import MayStopDialog from '../features/may-stop/MayStopDialog.vue';
 import CaptureDialog from '../features/captures/CaptureDialog.vue';
@@ -195,6 +196,11 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'support-report'"
       :cluster-id="dialogs.current.clusterId"
       :since-ms="dialogs.current.sinceMs"
+      @close="dialogs.close()"
+    />
+    <MonitoringKeyDialog
+      v-else-if="dialogs.current.kind === 'monitoring-key'"
+      :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
     <MarkDialog

@@ -59,6 +59,9 @@ export const ACTIONS = {
   'wake-node': { isEmergency: true },
   'recover-guests': { isEmergency: true },
 
+  // A key can be revoked in any state of the cluster.
+  'change-monitoring-keys': {},
+
   'apply-firewall': { needs: 'writable', waitsFor: 'cluster', procedure: 'firewall' },
   'create-bridge': { ...RECONFIGURES, procedure: 'bridges' },
   'edit-files': { needs: 'writable', procedure: 'files' },

@@ -8,6 +8,7 @@ import { isOrAre } from '../counted.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { ruleOf, type Action, type NeededProcedure, type Rule } from './actions.ts';
 import { whyUnfit } from './host-fitness.ts';
+import { MONITORING_KEY_READS } from './monitoring-key.ts';
 import { findClusterChange, findHostChange, isExclusive, whyRepairWaits } from './running-change.ts';
 import type { GuardedCluster, GuardedHost, GuardState, Unsupported } from './state.ts';
 
@@ -21,6 +22,7 @@ export interface Attempt {
 }
 
 export type RefusalCode =
+  | 'monitoring-key'
   | 'capture'
   | 'unsupported'
   | 'old-corosync'
@@ -56,6 +58,11 @@ const refuse = (code: RefusalCode, message: string | null | undefined): Refusal 
 
 export const explainUnsupported = ({ command, reason }: Unsupported): string =>
   command === undefined ? reason : `${reason} Use “${command}”.`;
+
+const checkKey: Check = ({ cluster, hosts }) =>
+  cluster?.capabilities.isMonitored === true || hosts.some(({ connection }) => connection.isMonitoring)
+    ? refuse('monitoring-key', MONITORING_KEY_READS)
+    : null;
 
 const checkCapture: Check = ({ cluster }) =>
   cluster?.capabilities.isLive === false ? refuse('capture', 'This is a capture, so nothing can be changed.') : null;
@@ -145,6 +152,7 @@ const checkHosts: Check = ({ cluster, hosts, rule }) => {
 
 /** The most lasting reason comes first, so that nobody waits for something that would not help. */
 const CHECKS: readonly Check[] = [
+  checkKey,
   checkCapture,
   checkSupport,
   checkCorosync,

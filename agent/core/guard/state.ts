@@ -15,6 +15,7 @@ export interface GuardedCluster {
   readonly name: string;
   readonly capabilities: {
     readonly isLive: boolean;
+    readonly isMonitored?: true;
     readonly joinProxmoxHosts: boolean;
     readonly procedures: Readonly<Record<NeededProcedure, { readonly unavailable?: Unsupported }>>;
   };
@@ -45,7 +46,7 @@ interface Address {
 export interface GuardedHost {
   readonly id: string;
   readonly host: Address;
-  readonly connection: { readonly kind: string };
+  readonly connection: { readonly kind: string; readonly isMonitoring?: true };
   readonly agent: { readonly kind: string; readonly version?: string; readonly gap?: VersionGap };
   readonly clusterId: string | null;
   readonly leftCluster: boolean;

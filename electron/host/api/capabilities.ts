@@ -98,6 +98,8 @@ export interface DriverTraits {
 export interface Capabilities extends DriverTraits {
   /** The nodes can be asked and changed. False for a capture, which has only what was recorded. */
   readonly isLive: boolean;
+  /** A monitoring key reads a new capture of the nodes every 30 seconds. `isLive` is false then. */
+  readonly isMonitored?: true;
   readonly procedures: Readonly<Record<ProcedureId, Procedure>>;
   /** Addresses, links and names change while the cluster runs, without an edit of corosync.conf. */
   readonly changeLive: boolean;

@@ -58,8 +58,8 @@ export type SudoRefusal = 'no-sudo' | 'not-allowed' | 'needs-terminal' | 'failed
 
 export type ConnectionState =
   | LoginState
-  /** `sudo`: commands run as root through sudo. */
-  | { readonly kind: 'connected'; readonly sudo?: boolean }
+  /** `sudo`: commands run as root through sudo. `isMonitoring`: the login has a monitoring key, and runs no commands. */
+  | { readonly kind: 'connected'; readonly sudo?: boolean; readonly isMonitoring?: true }
   /** No answer, or not from an SSH server. */
   | {
       readonly kind: 'unreachable';

@@ -13,6 +13,7 @@ import { hostCalls } from './hosts.ts';
 import { checkupCalls, incidentCalls } from './incidents.ts';
 import { demoCalls, labCalls } from './lab.ts';
 import { membershipCalls, standbyCalls } from './membership.ts';
+import { monitoringKeyCalls } from './monitoring-keys.ts';
 import { bridgeCalls, networkCalls } from './network.ts';
 import { offNodeCalls } from './off-nodes.ts';
 import { repairCalls } from './repair.ts';
@@ -41,6 +42,7 @@ export const calls: Calls = {
   ...drillCalls,
   ...incidentCalls,
   ...captureCalls,
+  ...monitoringKeyCalls,
   ...commandCalls,
   ...networkCalls,
   ...topologyCalls,

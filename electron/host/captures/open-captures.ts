@@ -3,9 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { messageOf } from '../../../agent/core/result.ts';
-import type { BackendApi, Capabilities, CaptureFile, CaptureView, ClusterView, ProcedureId } from '../api.ts';
+import type { BackendApi, CaptureFile, CaptureView, ClusterView } from '../api.ts';
 import type { PartialView } from '../api/captures.ts';
-import { capabilitiesOf } from '../drivers/capabilities.ts';
+import { capabilitiesOf, restrictToCapture } from '../drivers/capabilities.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { diagnoseCluster } from '../drivers/repair/run-repair.ts';
 import { CapturedHost, NOT_IN_CAPTURE } from '../fleet/captured-host.ts';
@@ -46,27 +46,6 @@ interface Capture extends CaptureContents {
 
 const describeLimit = ({ nodes, partial }: CaptureContents): string | null =>
   partial === null ? describeEdits(nodes) : NO_REPAIR;
-
-/** `whyNoRepair`: null where the capture has the evidence for a repair. */
-function restrict(capabilities: Capabilities, whyNoRepair: string | null): Capabilities {
-  const procedures = Object.entries(capabilities.procedures).map(([id, procedure]) => {
-    if (id === 'repair' && whyNoRepair !== null)
-      return [id, { title: procedure.title, unavailable: { reason: whyNoRepair } }];
-    const isKept = id === 'editConf' || id === 'repair' || procedure.unavailable?.isNeedless === true;
-    return [id, isKept ? procedure : { title: procedure.title, unavailable: { reason: NOT_IN_CAPTURE } }];
-  });
-  return {
-    ...capabilities,
-    procedures: Object.fromEntries(procedures) as Record<ProcedureId, Capabilities['procedures'][ProcedureId]>,
-    isLive: false,
-    shareFiles: false,
-    changeQDevice: false,
-    firewall: null,
-    listGuests: false,
-    listStorages: false,
-    rollingBy: null,
-  };
-}
 
 export class OpenCaptures {
   readonly #open = new Map<string, Capture>();
@@ -197,8 +176,9 @@ export class OpenCaptures {
         isUnwatched: () => true,
         changing: () => null,
         capabilities: (cluster) =>
-          restrict(
+          restrictToCapture(
             capabilitiesOf(driverOf(cluster)),
+            NOT_IN_CAPTURE,
             describeLimit(contents) ?? (cluster.adopted === null ? NOT_IN_CAPTURE : null),
           ),
       },

@@ -1,4 +1,5 @@
 /** Derives the capabilities that the page reads, and the errors of calls, from the features of a driver. Pure. */
+import { MONITORING_KEY_READS } from '../../../agent/core/guard/monitoring-key.ts';
 import { lowerFirst } from '../../../agent/core/typography.ts';
 import type { Capabilities, Procedure, ProcedureId } from '../api.ts';
 import type { ClusterDriver, Features } from './driver.ts';
@@ -37,6 +38,37 @@ export function capabilitiesOf(driver: ClusterDriver): Capabilities {
     rollingBy: driver.rolling?.ledBy ?? null,
   };
 }
+
+/** `reason` refuses all other procedures. `whyNoRepair`: null where the capture has the evidence for a repair. */
+export function restrictToCapture(
+  capabilities: Capabilities,
+  reason: string,
+  whyNoRepair: string | null,
+): Capabilities {
+  const procedures = Object.entries(capabilities.procedures).map(([id, procedure]) => {
+    if (id === 'repair' && whyNoRepair !== null)
+      return [id, { title: procedure.title, unavailable: { reason: whyNoRepair } }];
+    const isKept = id === 'editConf' || id === 'repair' || procedure.unavailable?.isNeedless === true;
+    return [id, isKept ? procedure : { title: procedure.title, unavailable: { reason } }];
+  });
+  return {
+    ...capabilities,
+    procedures: Object.fromEntries(procedures) as Record<ProcedureId, Capabilities['procedures'][ProcedureId]>,
+    isLive: false,
+    shareFiles: false,
+    changeQDevice: false,
+    firewall: null,
+    listGuests: false,
+    listStorages: false,
+    rollingBy: null,
+  };
+}
+
+/** A monitoring key gives captures, so it can do what a capture can. */
+export const restrictToMonitoring = (capabilities: Capabilities, hasAgent: boolean): Capabilities => ({
+  ...restrictToCapture(capabilities, MONITORING_KEY_READS, hasAgent ? MONITORING_KEY_READS : null),
+  isMonitored: true,
+});
 
 /** The message for a call on a feature that the driver omits. `place` is the name of the cluster or host. */
 export function unavailableMessage({ type }: ClusterDriver, id: ProcedureId, place: string): string {

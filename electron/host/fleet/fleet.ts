@@ -59,7 +59,7 @@ interface FleetEvents {
   step(host: RemoteHost, operation: string, step: Step): void;
   treeChanged(clusterId: string, path: string): void;
   /** Returns the capabilities of this cluster's driver. */
-  capabilities(cluster: ClusterState): Capabilities;
+  capabilities(cluster: ClusterState, isMonitored: boolean): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;
   /** The operation that changes this cluster. */
@@ -167,7 +167,10 @@ export class Fleet {
         .update(reports, hosts, Date.now())
         .map((view) => withAdopted(view, this.#ofCluster(view.id)))
         .map((view): ClusterState => (isOfDemo(view.id) ? { ...view, simulated: true } : view))
-        .map((view) => ({ ...view, capabilities: this.#events.capabilities(view) }));
+        .map((view) => {
+          const isMonitored = this.#ofCluster(view.id).some((host) => host.isMonitored);
+          return { ...view, capabilities: this.#events.capabilities(view, isMonitored) };
+        });
       this.demos.noteClusters(this.#views);
       const members = this.#views.flatMap((view) => view.members);
       informHosts(hostsNow, members);
@@ -366,8 +369,8 @@ export class Fleet {
   #checkAge(): void {
     this.#ageTimer = setTimeout(() => this.#checkAge(), paceOf(this.#events).ageMs);
     const now = Date.now();
-    const old = [...this.#hosts.values()].flatMap(({ id, silent, adopted, adoptedLive, heardMs }) =>
-      silent || (adopted !== null && isOld(heardMs, now)) ? [`${id} ${adoptedLive}`] : [],
+    const old = [...this.#hosts.values()].flatMap(({ id, silent, adopted, answers, heardMs, isMonitored }) =>
+      silent || ((adopted !== null || isMonitored) && isOld(heardMs, now)) ? [`${id} ${answers}`] : [],
     );
     const isSame = old.join() === this.#old;
     this.#old = old.join();

@@ -26,6 +26,8 @@ import { openAgentSession, type AgentSession } from './agent-session.ts';
 import { installBundledAgent, uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
+import { CAPTURE_STALE_MS, readNodeCapture, untilNextCaptureMs } from './monitored-captures.ts';
+import { takeCapture } from './take-capture.ts';
 import { outlastSilence } from './outlast-silence.ts';
 import { pollBesideAgent, type Polling } from './poll-beside-agent.ts';
 import { interruptibleWait, retryDelayMs } from './reconnect.ts';
@@ -45,8 +47,8 @@ export class RemoteHost {
   readonly id: string;
   readonly lab: boolean;
   readonly simulated: boolean;
-  /** The recorded answers of a host that is not connected at all (captured-host.ts). */
-  readonly capture: NodeCapture | null;
+  /** The recorded answers of a host that is not connected at all (captured-host.ts), or the last ones through a monitoring key. */
+  capture: NodeCapture | null;
   /** The address that the user entered. Its name is empty unless the user typed one. */
   entered: HostAddress;
   /** The name in its cluster, or else its own host name; null while it is unknown. */
@@ -79,6 +81,8 @@ export class RemoteHost {
   /** The latest facts from the shell and from the agent. */
   protected readonly sources = new HostSources();
   #isAgentless = false;
+  /** The reading of `capture`, if that came through a monitoring key. */
+  #monitored: HostReading | null = null;
   /** `agent` has failed by itself, and not in an installation. */
   #hasAgentEnded = false;
 
@@ -123,7 +127,8 @@ export class RemoteHost {
     const { observation, report } = this;
     if (observation === null) return null;
     const heard = { hostId: this.id, reportedMs: this.reportedMs, heardMs: this.vouchedMs, observation };
-    return report === null ? { ...heard, reachable: this.#isWatched } : { ...heard, reachable: this.reachable, report };
+    const reachable = this.reachable || this.#isWatched;
+    return report === null ? { ...heard, reachable } : { ...heard, reachable, report };
   }
 
   /** Runs scripts that change nothing in the session that watches the host. Null without that session. */
@@ -160,7 +165,13 @@ export class RemoteHost {
 
   /** The date by which its report ages. A pause of the app or of the demo does not make the report of a reachable agent old. */
   get vouchedMs(): number {
+    if (this.isMonitored && this.#isWatched) return Date.now();
     return this.reachable ? Date.now() - (this.#pulse?.quietMs ?? 0) : this.heardMs;
+  }
+
+  /** The last reading came through a monitoring key. */
+  get isMonitored(): boolean {
+    return this.#monitored !== null;
   }
 
   /** There is no agent, but Corosync answers. */
@@ -169,13 +180,14 @@ export class RemoteHost {
   }
 
   get #isWatched(): boolean {
-    const fresh = Date.now() - this.reportedMs < STALE_MS;
-    return fresh && this.sources.isShellOnly && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
+    const ageMs = Date.now() - this.reportedMs;
+    const isFresh = this.isMonitored ? ageMs < CAPTURE_STALE_MS : ageMs < STALE_MS && this.sources.isShellOnly;
+    return isFresh && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
   }
 
   /** The agent answers, or Corosync where there is none. */
   get answers(): boolean {
-    return this.reachable || this.adoptedLive;
+    return this.reachable || this.adoptedLive || (this.isMonitored && this.#isWatched);
   }
 
   /** Proxmox VE has /etc/pve without our agent, also on a host that is in no cluster. */
@@ -183,7 +195,7 @@ export class RemoteHost {
     const { adopted, foreign } = this;
     const hasTree =
       (adopted !== null && isProxmox(adopted.observation)) || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
-    return this.#client === null && hasTree;
+    return this.#client === null && hasTree && !this.isMonitored;
   }
 
   /** Inspects a host without an agent now. Null without Corosync. Rejects when it is not connected. */
@@ -195,6 +207,7 @@ export class RemoteHost {
   /** The same for any host. */
   async observe(): Promise<HostReading> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
+    if (this.#monitored !== null) return this.#monitored;
     // A lab node may not be watched, and then keeps no session.
     return this.sources.complete(await (this.#watcher?.inspect() ?? inspectOnce(this.#ssh)));
   }
@@ -347,7 +360,12 @@ export class RemoteHost {
   /** Serves one connection until it ends. Resolves to the connection that has replaced it, if there is one. */
   async #use(ssh: SshConnection): Promise<SshConnection | null> {
     const end: { reason: string | null; next: SshConnection | null } = { reason: null, next: null };
-    const connected = { kind: 'connected', sudo: ssh.usesSudo } as const;
+    const connected = {
+      kind: 'connected',
+      sudo: ssh.usesSudo,
+      ...(ssh.readCapture && { isMonitoring: true as const }),
+    } as const;
+    if (ssh.readCapture === undefined) [this.capture, this.#monitored] = [null, null];
     this.#ssh = ssh;
     void ssh.closed.then((reason) => {
       if (end.next !== null) return;
@@ -393,6 +411,7 @@ export class RemoteHost {
     await this.#installing?.catch(() => undefined);
     if (lost()) return;
     try {
+      if (ssh.readCapture !== undefined) return await this.#readCapture(ssh.readCapture);
       // A simulated host always has the agent of this app.
       if (this.simulated) return await this.#listen(ssh).then(async () => void (await this.#pause.wait(300)));
       const found = await unlessSilent(ssh.silence, detectAgent(ssh), CONNECTION_CLOSED);
@@ -411,10 +430,20 @@ export class RemoteHost {
     } catch (error) {
       if (lost()) return;
       if (this.ssh === null) return void (await this.#pause.wait(5000));
-      const kind = error instanceof LimitExceeded ? 'refused' : 'failed';
+      const kind = error instanceof LimitExceeded || ssh.readCapture !== undefined ? 'refused' : 'failed';
       this.#noteNoAgent({ kind, reason: messageOf(error) });
       await this.#pause.wait(5000);
     }
+  }
+
+  async #readCapture(read: () => Promise<string>): Promise<void> {
+    const capture = await readNodeCapture(this.entry.name, read);
+    const { agent, reading } = takeCapture(this.sources, capture);
+    [this.capture, this.#monitored] = [capture, reading];
+    this.heardMs = this.reportedMs = capture.endMs;
+    this.agent = agent;
+    this.#options.events.changed();
+    await this.#pause.wait(untilNextCaptureMs(Date.now()));
   }
 
   /** Watches a host without an agent. Returns when it may have got one: from the start of the lab, from this app, or from a colleague. */

@@ -15,6 +15,7 @@ import { ChannelPool } from './channel-pool.ts';
 import { type Executed, finish, lossOf, type OpenedCommand, start } from './command.ts';
 import { type ConnectOptions, openSession } from './log-in.ts';
 import type { ConnectFailure } from './login-failures.ts';
+import { isMonitoringAnswer, readCapturesOnly } from './monitoring-connection.ts';
 import type { Session } from './sessions.ts';
 import type { Silence } from './silence.ts';
 import { openTerminal, type Terminal } from './terminal.ts';
@@ -35,6 +36,8 @@ export interface SshConnection {
   terminal(size: TerminalSize, asRoot: boolean, program?: string): Promise<Terminal>;
   /** Wraps each call of the agent. A simulated host needs to know when somebody waits for it (demo/pace.ts). */
   readonly duringCall?: <T>(call: () => Promise<T>, name: string) => Promise<T>;
+  /** Set for a monitoring key, with which `exec`, `open` and `terminal` reject. */
+  readonly readCapture?: () => Promise<string>;
   /** Commands run as root through sudo. */
   readonly usesSudo: boolean;
   /** Its login took a one-time code or a hardware key. */
@@ -69,15 +72,16 @@ export async function openConnection(
     }
     const probe = await finish(first.value, session.closed);
     const [uid, root] = probe.stdout.split('\n');
-    if (probe.code !== 0 || uid === '0' || root !== '') {
-      return ok(
-        connectionOf(link, false, async (command) => {
-          const running = await openAsAccount(link, command);
-          if (running.ok) return running.value;
-          throw new Error(running.error);
-        }),
-      );
-    }
+    const open = async (command: string): Promise<OpenedCommand> => {
+      const running = await openAsAccount(link, command);
+      if (running.ok) return running.value;
+      // A new login tells the user that a monitoring key was revoked.
+      if (isMonitoringAnswer(probe)) session.end();
+      throw new Error(running.error);
+    };
+    const plain = connectionOf(link, false, open);
+    if (isMonitoringAnswer(probe)) return ok({ ...plain, ...readCapturesOnly(probe, () => plain.exec(':')) });
+    if (probe.code !== 0 || uid === '0' || root !== '') return ok(plain);
 
     const question: SecretQuestion = { kind: 'sudo', target: session.account };
     const password =

@@ -10,7 +10,14 @@ const fleet = useFleet();
 
 <template>
   <div v-if="fleet.mark.colour !== null" class="line" :class="`mark-${fleet.mark.colour}`" aria-hidden="true"></div>
-  <div v-if="fleet.cluster?.adopted?.readOnly" class="bar" role="status" data-testid="read-only-version">
+  <div v-if="fleet.cluster?.capabilities.isMonitored" class="bar" role="status" data-testid="read-only-key">
+    <Lock class="icon icon-14" aria-hidden="true" />
+    <p class="words fills">
+      <strong>The nodes enforce read-only access.</strong>{{ ' ' }}
+      <span class="muted">You are logged in with a monitoring key, which reads their state every 30 seconds.</span>
+    </p>
+  </div>
+  <div v-else-if="fleet.cluster?.adopted?.readOnly" class="bar" role="status" data-testid="read-only-version">
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">{{ fleet.cluster.adopted.readOnly }}</p>
   </div>

@@ -1,5 +1,17 @@
 /** The actions for a whole cluster. */
-import { Cable, FlaskConical, ListPlus, LogIn, PencilLine, Plus, Power, Rotate3d, Scale, Unplug } from '@lucide/vue';
+import {
+  Cable,
+  FlaskConical,
+  KeyRound,
+  ListPlus,
+  LogIn,
+  PencilLine,
+  Plus,
+  Power,
+  Rotate3d,
+  Scale,
+  Unplug,
+} from '@lucide/vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { resultEntries, rollingEntries } from '../rolling/planning.ts';
@@ -80,6 +92,12 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
     ...resultEntries(cluster),
     ...when(!cluster.capabilities.lacksSupportBundle, reportEntry(clusterId)),
     ...listCaptureEntries(cluster),
+    ...when(cluster.simulated !== true, {
+      kind: 'item',
+      text: 'Create a monitoring key…',
+      icon: KeyRound,
+      ...opens({ kind: 'monitoring-key', clusterId }),
+    }),
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',
       text: 'Add a link…',

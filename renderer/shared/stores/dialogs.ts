@@ -120,6 +120,7 @@ export type OpenDialog =
   | { readonly kind: 'import-hosts'; readonly isReadOnly?: boolean }
   | { readonly kind: 'other-nodes'; readonly clusterId: string }
   | { readonly kind: 'support-report'; readonly clusterId: string; readonly sinceMs: number }
+  | { readonly kind: 'monitoring-key'; readonly clusterId: string }
   | { readonly kind: 'mark'; readonly clusterId: string }
   | { readonly kind: 'remove-host'; readonly hostId: string }
   | { readonly kind: 'uninstall-agent'; readonly hostId: string };
@@ -163,6 +164,7 @@ const DIALOG_ACTIONS: Readonly<Record<Exclude<OpenDialog['kind'], 'guests' | 'ha
   standby: 'begin-standby',
   'start-cluster': 'start-cluster',
   'support-report': null,
+  'monitoring-key': 'change-monitoring-keys',
   'uninstall-agent': 'uninstall-agent',
   wake: 'wake-node',
 };

@@ -51,6 +51,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'repair/RepairDialog': ['repair', /^Repair prod/],
   'storage/ImageDialog': ['download iso', /^Add an image/],
   'storage/StorageDialog': ['add nfs', /^Add storage/],
+  'monitoring-key/MonitoringKeyDialog': ['monitoring key', /^Monitoring keys of prod/],
   'support-report/ReportDialog': ['sosreport', /^Support bundle/],
   'topology/DissolveDialog': ['dissolve', /^Dissolve/],
   'topology/MarkOffDialog': ['off on purpose pve2', /^Mark pve2 as off on purpose/],

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ACTIONS, ruleOf, type Action } from '../../../agent/core/guard/actions.ts';
 import { whyRefused, type Attempt } from '../../../agent/core/guard/guard.ts';
+import { restrictToMonitoring } from '../../../electron/host/drivers/capabilities.ts';
 import type { ClusterView, OperationView, Snapshot } from '../../../electron/host/api.ts';
 import { inventedOperations } from '../../e2e/invented-operations.ts';
 import { snapshotOfType, type RealType } from '../../e2e/invented-types.ts';
@@ -55,6 +56,7 @@ const BLOCKED_BY: Readonly<Record<Action, readonly Obstacle[] | 'its host'>> = {
   'disarm-ha': ['change', 'files'],
   'arm-ha': ['files'],
   'background-write': [],
+  'change-monitoring-keys': [],
   'create-cluster': 'its host',
   'install-agent': 'its host',
   'uninstall-agent': 'its host',
@@ -121,6 +123,13 @@ for (const type of ['agent', 'proxmox', 'pcs'] satisfies RealType[]) {
         assert.equal(codeOf(state, 'edit-files', { id: 'prod-1' }), 'other-version');
         assert.equal(codeOf(state, 'install-agent', { id: 'prod-2' }), null);
       });
+
+    test('are all refused with a monitoring key', () => {
+      const state = withCluster(healthy, ({ capabilities }) => ({
+        capabilities: restrictToMonitoring(capabilities, false),
+      }));
+      assert.deepEqual(listRefused(state, 'monitoring-key'), supported);
+    });
 
     test('are all refused in a capture', () => {
       const { clusters, hosts } = withCluster(healthy, ({ capabilities }) => ({

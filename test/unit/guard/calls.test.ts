@@ -15,7 +15,8 @@ const CHANGE_NO_NODE = `
   closeCapture closeConsole closeScreen commandLog confHistory configuredHosts dependents dismissDamage drillReport drills endUpload
   eventLog exportCommandLog fenceParameters fileHistory fileVersion firewall forecastFailure forgetSecrets giveSecret guestBackups
   guestDetails guestMaterial guests haState hostGuests incidents labCut labCutLink labHeal labKill labReplaceKey labStart leaveDemo leftovers
-  linesAround linkHistory linkPairs listPage logLines machines markCluster markOff nodeInterfaces nodeSoftware offerOtherNodes openCapture
+  linesAround linkHistory linkPairs listMonitoringKeys listPage logLines machines markCluster markOff monitoringKeyScript
+  nodeInterfaces nodeSoftware offerOtherNodes openCapture
   openConf openConsole openGuestConsole openGuestScreen planAddressChange planApplyCommands planAgentUpgrade planBridge planConf planCreation planDrill planHa
   planLiveChange planMove planQDevice planQDeviceRemoval planRemoval planRename planRepair planRolling planSeparation planShutdown planWake
   preflightJoin publicKeys reaches readConsole readFile readScreen reconnect removeHost replaceKey reportPiece resizeConsole saveCapture

@@ -46,14 +46,20 @@ const AT_ONCE = 4;
 
 export async function findNodes(fleet: Fleet, clusterId: string): Promise<FoundNodes> {
   const { members, name: cluster } = fleet.cluster(clusterId);
-  const connected = [...fleet.reachableMembers(clusterId), ...fleet.adoptedMembers(clusterId)];
+  const monitored = members
+    .flatMap(({ hostId }) => (hostId === null ? [] : fleet.host(hostId)))
+    .filter((host) => host.isMonitored && host.answers);
+  const connected = [...fleet.reachableMembers(clusterId), ...fleet.adoptedMembers(clusterId), ...monitored];
   // A host that is itself behind a jump host is the worse way in.
   const first = connected.find(({ entered }) => entered.jump === undefined) ?? connected[0];
   if (first === undefined || first.ssh === null) throw new Error(noMemberReachable(cluster));
   const missing = members.filter(({ hostId }) => hostId === null);
   const options = { ...first.connectOptions(), timeoutMs: ANSWER_MS };
   const [{ stdout }, machines, login] = await Promise.all([
-    within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, `${first.entry.name} is not responding.`),
+    // A capture has no host keys, so the user's known_hosts decides.
+    first.isMonitored
+      ? { stdout: '' }
+      : within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, `${first.entry.name} is not responding.`),
     machinesOf(
       fleet,
       clusterId,
