@@ -94,7 +94,7 @@ test('check notes a corosync.conf that Corosync 3.2 would reject, and counts no 
   const old = await check('transport: udpu');
   const ready = await check('secauth: on');
   assert.match(old, /^Note: corosync\.conf is not ready for Corosync 3\.2\./m);
-  assert.equal(old.replace(/^Note: corosync\.conf.*\n/m, ''), ready);
+  assert.equal(old.replace(/^Note: corosync\.conf.*\nAction: Open Configuration.*\n/m, ''), ready);
 });
 
 test('check reads a file or standard input, and its first line suits a monitoring plugin', async () => {
