@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { backend } from '../../shared/connection/backend.ts';
-import type { GuestQuestion } from '../../shared/stores/dialogs.ts';
+import type { GuestQuestion } from '../../shared/stores/dialog-kinds.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import BackupDialog from './BackupDialog.vue';
 import CloneDialog from './CloneDialog.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { backend } from '../../shared/connection/backend.ts';
-import type { HaQuestion } from '../../shared/stores/dialogs.ts';
+import type { HaQuestion } from '../../shared/stores/dialog-kinds.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, ref, watch } from 'vue';
 import { backend } from '../../shared/connection/backend.ts';
-import type { NamedResource } from '../../shared/stores/dialogs.ts';
+import type { NamedResource } from '../../shared/stores/dialog-kinds.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import Field from '../../shared/ui/Field.vue';

@@ -7,7 +7,8 @@ import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import Dialog from '../../shared/ui/Dialog.vue';
 import TextField from '../../shared/ui/TextField.vue';
-import { useDialogs, type HostForm } from '../../shared/stores/dialogs.ts';
+import type { HostForm } from '../../shared/stores/dialog-kinds.ts';
+import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import { emptyForm, formOf, hostOf, hostProblems, splitAddress } from './host-form.ts';
 

@@ -1,6 +1,6 @@
 /** The form to add a host, and its validation. Pure. */
 import type { HostAddress } from '../../../electron/host/api.ts';
-import type { HostForm } from '../../shared/stores/dialogs.ts';
+import type { HostForm } from '../../shared/stores/dialog-kinds.ts';
 
 export const emptyForm = (): HostForm => ({
   address: '',

@@ -8,7 +8,7 @@ import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
 import { usePlanAnswers } from '../operation/plan-answers.ts';
 import ProcedureView from '../operation/ProcedureView.vue';
-import type { AddressSubject } from '../../shared/stores/dialogs.ts';
+import type { AddressSubject } from '../../shared/stores/dialog-kinds.ts';
 import { useDrawer } from '../../shared/stores/drawer.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
 import Banner from '../../shared/ui/Banner.vue';

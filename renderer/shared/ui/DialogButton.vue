@@ -1,5 +1,6 @@
 <script setup lang="ts">
-import { useDialogs, whyNotOpen, type OpenDialog } from '../stores/dialogs.ts';
+import type { OpenDialog } from '../stores/dialog-kinds.ts';
+import { useDialogs, whyNotOpen } from '../stores/dialogs.ts';
 import GuardedButton from './GuardedButton.vue';
 
 /** Opens a dialog, or is disabled with the reason why the dialog's action is not possible now. */

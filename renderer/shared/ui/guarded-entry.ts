@@ -1,7 +1,8 @@
 /** Disables menu entries that the guard refuses, and leaves out those that a type of cluster has no use for. */
 import type { ClusterView, ProcedureId } from '../../../electron/host/api.ts';
 import { whyUnavailable } from '../words/procedure-words.ts';
-import { useDialogs, whyNotOpen, type OpenDialog } from '../stores/dialogs.ts';
+import type { OpenDialog } from '../stores/dialog-kinds.ts';
+import { useDialogs, whyNotOpen } from '../stores/dialogs.ts';
 import type { MenuEntry } from './Menu.vue';
 
 export type MenuItem = Extract<MenuEntry, { kind: 'item' }>;

@@ -10,7 +10,7 @@ import { linkSetting, withSetting } from '../../../../agent/core/conf/setting-ed
 import { err, ok, type Result } from '../../../../agent/core/result.ts';
 import { toSentence } from '../../../../agent/core/typography.ts';
 import { proposeFromNics, type Machine } from '../../addresses/address-offers.ts';
-import type { AddressSubject } from '../../../shared/stores/dialogs.ts';
+import type { AddressSubject } from '../../../shared/stores/dialog-kinds.ts';
 import { count } from '../../../shared/words/time.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
 import { findNodeSubject, findSubnetSubject } from './new-address.ts';

@@ -3,7 +3,7 @@ import { isPlainIpv4 } from '../../../../agent/core/conf/address.ts';
 import { contains } from '../../../../agent/core/changes/addresses/cidr.ts';
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
-import type { AddressSubject } from '../../../shared/stores/dialogs.ts';
+import type { AddressSubject } from '../../../shared/stores/dialog-kinds.ts';
 
 const isRunning = (running: string, link: number, nodeId?: number): boolean =>
   model(parse(running)).nodelist.some(

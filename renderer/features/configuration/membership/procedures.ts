@@ -5,7 +5,8 @@ import { model, parse, type ConfNode } from '../../../../agent/core/conf/index.t
 import { findMembershipEdits, type MembershipEdit } from '../../../../agent/core/conf/membership-edits.ts';
 import { suggestAlgorithm } from '../../../../agent/core/conf/qdevice-edits.ts';
 import type { ClusterView, JoinAddresses } from '../../../../electron/host/api.ts';
-import { useDialogs, type AddressSubject } from '../../../shared/stores/dialogs.ts';
+import type { AddressSubject } from '../../../shared/stores/dialog-kinds.ts';
+import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import { useJoining } from '../../../shared/stores/joining.ts';
 import { useToasts } from '../../../shared/stores/toasts.ts';

@@ -2,7 +2,8 @@
 import { RotateCw, Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
 import type { GuestView } from '../../../../electron/host/api.ts';
-import { useDialogs, type GuestQuestion } from '../../../shared/stores/dialogs.ts';
+import type { GuestQuestion } from '../../../shared/stores/dialog-kinds.ts';
+import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import Badge from '../../../shared/ui/Badge.vue';
 import Banner from '../../../shared/ui/Banner.vue';

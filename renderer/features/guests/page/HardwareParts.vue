@@ -3,7 +3,8 @@ import { ArrowRightLeft, Disc3, EllipsisVertical, Link, Plus, Settings2, Trash2,
 import { computed } from 'vue';
 import type { GuestDetails, GuestView } from '../../../../electron/host/api.ts';
 import { onAsked } from '../../../shared/routing/route.ts';
-import { useDialogs, type GuestQuestion } from '../../../shared/stores/dialogs.ts';
+import type { GuestQuestion } from '../../../shared/stores/dialog-kinds.ts';
+import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import { useToasts } from '../../../shared/stores/toasts.ts';
 import IconButton from '../../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../../shared/ui/Menu.vue';
