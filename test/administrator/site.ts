@@ -5,7 +5,7 @@ import type { HostApp } from '../../electron/host/app.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 
 /** `broken`: the node can be powered on only once the cluster has quorum without it. `lost`: it never returns. */
-export type Fate = 'broken' | 'lost';
+type Fate = 'broken' | 'lost';
 
 export interface Site {
   /** A node that is `off` can be powered on. */

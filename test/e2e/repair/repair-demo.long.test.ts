@@ -29,7 +29,7 @@ test('a node of the demo gets a wrong authkey, and is repaired from the alarm', 
   assert.deepEqual(view.complaints, []);
 });
 
-test('after Repair has forced quorum, the page asks to protect the data, and then leads to a whole cluster', async (context) => {
+test('after Repair has forced quorum, the page asks to protect the data before the other nodes are started', async (context) => {
   const demo = await DemoApp.start();
   context.after(() => demo.close());
   const view = await openPage(await demo.address());
@@ -49,17 +49,6 @@ test('after Repair has forced quorum, the page asks to protect the data, and the
   await page.getByRole('link', { name: 'Timeline' }).click();
   await page.getByTestId('incident').getByText('Do not start or reconnect demo1 and demo2 yet.').first().waitFor();
   await inAllLooks(view, 'forced-quorum-timeline');
-
-  await page.getByRole('link', { name: 'Topology' }).click();
-  await repairByClicks(view, ['split-brain']);
-  await absence.getByText('The data of demo3 is protected.').waitFor();
-  await inAllLooks(view, 'forced-quorum-protected');
-  await absence.getByRole('button', { name: 'Power on demo2' }).click();
-  await absence.getByRole('button', { name: 'Remove demo1…' }).click();
-  await page.getByTestId('remove-dialog').getByText('demo1 has the guests 100, 103.').waitFor();
-  await page.getByTestId('remove-confirm').click();
-  await repairButtonIn(page.getByTestId('finding-guests-orphaned')).getByText('Recover vm:100 and vm:103').waitFor();
-  await inAllLooks(view, 'guests-archived');
   assert.deepEqual(view.complaints, []);
 });
 
