@@ -9,6 +9,6 @@ const project = realpathSync(dirname(__dirname));
 const { npm_command: command, npm_config_local_prefix: prefix = project } = process.env;
 // For a git URL npm runs this script in its clone, and the prefix is the folder into which it installs.
 if (command === 'pack' || command === 'publish' || realpathSync(prefix) !== project) {
-  require('./node-setup.cjs');
+  require('./runtime.cjs');
   void import('./npm-package.ts');
 }

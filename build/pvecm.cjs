@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** `npx pvecm ...`: the command line of the agent, run from its sources or as built in an installed package. */
-require('./node-setup.cjs');
+require('./runtime.cjs');
 const { existsSync } = require('node:fs');
 const { runMain } = require('node:module');
 const { join } = require('node:path');

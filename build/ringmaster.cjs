@@ -4,7 +4,7 @@
  * `npx ringmaster agent` are `npm run lab` and `npm run build:agent`, which an installed package lacks. The subcommands of
  * commands.json run without a window.
  */
-require('./node-setup.cjs');
+require('./runtime.cjs');
 const { spawnSync } = require('node:child_process');
 const { existsSync } = require('node:fs');
 const { runMain } = require('node:module');

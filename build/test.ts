@@ -4,7 +4,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../agent/core/result.ts';
-import './node-setup.cjs';
+import './runtime.cjs';
 import { project } from './project.ts';
 import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
 import { baseOfLanding, presentCommit } from './test-run/changes.ts';

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../../agent/core/result.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';
 import { onUsualPort } from '../../electron/host/web/usual-port.ts';
-import '../node-setup.cjs';
+import '../runtime.cjs';
 import { openInBrowser } from '../open-browser.ts';
 import { project } from '../project.ts';
 import { BackendProcess } from './backend-process.ts';

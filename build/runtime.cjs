@@ -1,6 +1,9 @@
-/** Refuses an old Node, and turns on the cache for compiled code. The file is plain CommonJS, so that an old Node can read it. */
-const { enableCompileCache } = require('node:module');
-const { join } = require('node:path');
+/**
+ * Refuses an old Node, and turns on the cache for compiled code. The file is plain CommonJS, so that an old Node can read it.
+ * `node build/runtime.cjs FILE` then runs that file in the same process.
+ */
+const { enableCompileCache, runMain } = require('node:module');
+const { join, resolve } = require('node:path');
 
 const REQUIRED_MAJOR = 26;
 
@@ -13,3 +16,8 @@ if (Number.parseInt(process.versions.node, 10) < REQUIRED_MAJOR) {
 if (!process.env.NODE_COMPILE_CACHE)
   process.env.NODE_COMPILE_CACHE = join(__dirname, '..', 'node_modules', '.cache', 'compiled');
 enableCompileCache();
+
+if (require.main === module) {
+  process.argv.splice(1, 2, resolve(process.argv[2]));
+  runMain();
+}
