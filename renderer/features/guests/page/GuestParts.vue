@@ -44,9 +44,7 @@ const { details, error } = useDetails({
 const canEdit = computed(() => place.capabilities.editGuests);
 const why = (action: Action): string | null => whyNot(place, guest, action);
 /** The guest's own obstacle stands once, above all parts. The state tells this app's operations, and the bars above the page the cluster's obstacles. */
-const whyNothing = computed(() =>
-  canEdit.value && state.tone !== 'accent' ? findObstacle(place, guest, 'set') : null,
-);
+const whyNothing = computed(() => (canEdit.value && state.tone !== 'accent' ? findObstacle(guest, 'set') : null));
 /** QEMU still writes to a disk that has left the guest's file, and the node refuses a snapshot without it (take-snapshot.ts). */
 const lostDisk = computed(() =>
   details.value?.pending.find(({ key, now }) => {
