@@ -15,7 +15,7 @@ const LIBRARIES = 'electron/host/node-scripts/';
 const FUNCTION = /(?<![\w$])([a-z_]\w*)\(\) [{(]/g;
 const SETS = /\b(\w+)(?::?=| \+= )|\b(?:for|getopts \S+) (\w+)|\b(?:read|local|apt-config shell)((?: [\w:/-]+)+)/g;
 /** A function that runs its arguments, or a variable. */
-const WRAPPER = /(\w+)\(\) \{(?=(?:.*|\n(?: .*\n)*? .*)(?:"\$@"|(?:[;&|!] |  )"\$\w+"(?:[;\n]| [&|}])))/g;
+const WRAPPER = /(\w+)\(\) \{(?=(?:.*|\n(?: .*\n)*? .*)(?:"\$@"|(?:[;&|!] | {2})"\$\w+"(?:[;\n]| [&|}])))/g;
 const FUNCTION_NAME = /^[a-z]+(?:_[a-z\d]+)+$/;
 
 /** A variable has a $ before its name. */

@@ -24,7 +24,7 @@ export interface ChangePlan
   readonly steps: readonly PlannedStep[];
 }
 
-export interface Known extends Pick<KnownConf, 'builds' | 'status' | 'present' | 'facts' | 'history'> {}
+export type Known = Pick<KnownConf, 'builds' | 'status' | 'present' | 'facts' | 'history'>;
 
 /** Gives each file a config_version of its own, above every one that a node has seen. */
 export function numbered(

@@ -124,16 +124,6 @@ export async function checkFirewall(host: FirewallHost, guest: GuestHere['guest'
   if (!written.ok) throw new Error(`its firewall cannot be loaded: ${refusalWords(written.error)}`);
 }
 
-/** Tells whether the files ask for a firewall, whether or not they have errors. */
-export async function wantsFirewall(
-  { node, tree }: Pick<FirewallHost, 'node' | 'tree'>,
-  here: GuestHere,
-): Promise<boolean> {
-  const cards = cardsOf('', here);
-  const texts = await (await firewallFiles(tree)).ofGuest(here.guest.vmid, node);
-  return isGuestFirewallOn(texts) && (!cards.ok || cards.value.length > 0);
-}
-
 export interface Wanted {
   readonly here: GuestHere;
   readonly texts: GuestTexts;

@@ -2,7 +2,7 @@
 import type { ConnectionState, LoginState, SecretQuestion } from '../api.ts';
 import { saveLine } from '../saving.ts';
 import type { Attendant } from '../ssh/authentication.ts';
-import type { ConnectFailure } from '../ssh/connection.ts';
+import type { ConnectFailure, SshConnection } from '../ssh/connection.ts';
 import { Secrets, sameQuestion } from '../ssh/credentials.ts';
 import { replaceHostKey, type KeyReplacement } from '../ssh/replace-host-key.ts';
 
@@ -16,6 +16,15 @@ type PresentedKey = { readonly fingerprint: string } & (
  * pmxcfs. Its peers show when that is over.
  */
 export type MountSign = 'membership' | 'address-change';
+
+export const asksFor = (state: ConnectionState | null, question: SecretQuestion): boolean =>
+  state?.kind === 'needs-credentials' && sameQuestion(state.question, question);
+
+export const toConnectedState = ({ readCapture, usesSudo }: SshConnection): ConnectionState => ({
+  kind: 'connected',
+  sudo: usesSudo,
+  ...(readCapture && { isMonitoring: true }),
+});
 
 export class HostLogin {
   readonly secrets = new Secrets();

@@ -1,10 +1,11 @@
 /** Holds what the shell and the agent have last told of one host, and combines both into its observation. */
 import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
-import { hasAgent, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+import { hasAgent, isCorosyncHost, isProxmox } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { parseReport } from '../agent/received.ts';
+import type { ForeignSoftware } from '../api.ts';
 import { toReading, type HostReading } from '../read-host/host-reading.ts';
 import { observeReport } from './host-report.ts';
 import { newsIn, newsInObservation } from './pace.ts';
@@ -21,6 +22,10 @@ const describeRing = ({ addresses, engine }: NodeReport): string =>
   JSON.stringify([addresses, engine?.ringId, engine?.links.map(({ state }) => state)]);
 
 const FILE_CHANGES: readonly Change[] = ['files', 'services', 'ring', 'pmxcfs'];
+
+/** Proxmox VE has /etc/pve without our agent, also on a host that is in no cluster. */
+export const hasProxmoxFiles = (adopted: HostReading | null, foreign: ForeignSoftware | null): boolean =>
+  (adopted !== null && isProxmox(adopted.observation)) || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
 
 export class HostSources {
   #reading: HostReading | null = null;

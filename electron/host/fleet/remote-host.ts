@@ -1,7 +1,7 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
 import type { Change } from '../../../agent/core/read-host/observation/questions.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
-import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+import { isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
@@ -12,13 +12,13 @@ import { agentSilentOn, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../read-host/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
-import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
+import type { Secrets } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../read-host/capture-file.ts';
 import { HostWatcher, inspectOnce, type WatcherCalls } from '../read-host/host-watcher.ts';
-import { HostSources } from './host-sources.ts';
+import { hasProxmoxFiles, HostSources } from './host-sources.ts';
 import { paceOf, type AgentPulse } from './pace.ts';
 import { shownName } from './host-names.ts';
-import { HostLogin, type MountSign } from './host-login.ts';
+import { asksFor, HostLogin, toConnectedState, type MountSign } from './host-login.ts';
 import { observeConnection } from '../ssh/observed-connection.ts';
 import { CONNECTION_CLOSED, stoppedAnswering } from '../ssh/login-failures.ts';
 import { unlessSilent } from '../ssh/silence.ts';
@@ -26,8 +26,7 @@ import { openAgentSession, type AgentSession } from './agent-session.ts';
 import { installBundledAgent, uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
-import { CAPTURE_STALE_MS, readNodeCapture, untilNextCaptureMs } from './monitored-captures.ts';
-import { takeCapture } from './take-capture.ts';
+import { CAPTURE_STALE_MS, takeNextCapture, untilNextCaptureMs } from './monitored-captures.ts';
 import { outlastSilence } from './outlast-silence.ts';
 import { pollBesideAgent, type Polling } from './poll-beside-agent.ts';
 import { interruptibleWait, retryDelayMs } from './reconnect.ts';
@@ -190,12 +189,8 @@ export class RemoteHost {
     return this.reachable || this.adoptedLive || (this.isMonitored && this.#isWatched);
   }
 
-  /** Proxmox VE has /etc/pve without our agent, also on a host that is in no cluster. */
   get filesOverSsh(): boolean {
-    const { adopted, foreign } = this;
-    const hasTree =
-      (adopted !== null && isProxmox(adopted.observation)) || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
-    return this.#client === null && hasTree && !this.isMonitored;
+    return this.#client === null && !this.isMonitored && hasProxmoxFiles(this.adopted, this.foreign);
   }
 
   /** Inspects a host without an agent now. Null without Corosync. Rejects when it is not connected. */
@@ -241,9 +236,7 @@ export class RemoteHost {
 
   /** `question` is the one the user answered: meanwhile the host may ask for another secret. */
   giveSecret(question: SecretQuestion, value: string): void {
-    const asks = (state: ConnectionState | null): boolean =>
-      state?.kind === 'needs-credentials' && sameQuestion(state.question, question);
-    if (!asks(this.connection) && !asks(this.newLogin))
+    if (!asksFor(this.connection, question) && !asksFor(this.newLogin, question))
       throw new Error(`${this.entry.name} is no longer waiting for this input.`);
     if (!this.#login.answer(question, value)) this.reconnect();
   }
@@ -360,11 +353,7 @@ export class RemoteHost {
   /** Serves one connection until it ends. Resolves to the connection that has replaced it, if there is one. */
   async #use(ssh: SshConnection): Promise<SshConnection | null> {
     const end: { reason: string | null; next: SshConnection | null } = { reason: null, next: null };
-    const connected = {
-      kind: 'connected',
-      sudo: ssh.usesSudo,
-      ...(ssh.readCapture && { isMonitoring: true as const }),
-    } as const;
+    const connected = toConnectedState(ssh);
     if (ssh.readCapture === undefined) [this.capture, this.#monitored] = [null, null];
     this.#ssh = ssh;
     void ssh.closed.then((reason) => {
@@ -437,8 +426,7 @@ export class RemoteHost {
   }
 
   async #readCapture(read: () => Promise<string>): Promise<void> {
-    const capture = await readNodeCapture(this.entry.name, read);
-    const { agent, reading } = takeCapture(this.sources, capture);
+    const { agent, capture, reading } = await takeNextCapture(this.sources, this.entry.name, read);
     [this.capture, this.#monitored] = [capture, reading];
     this.heardMs = this.reportedMs = capture.endMs;
     this.agent = agent;

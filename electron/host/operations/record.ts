@@ -33,7 +33,7 @@ const details = {
   shutdown: shutdownSchema.optional(),
 };
 
-export const recordSchema = z.object({
+const recordSchema = z.object({
   format: z.literal(RECORD_FORMAT),
   id: z.string().regex(/^[0-9a-z-]+$/),
   kind: z.custom<OperationKind>((kind) => typeof kind === 'string' && Object.hasOwn(KINDS, kind)),

@@ -1,5 +1,5 @@
 /** Follows the rolling updates and reboots of clusters with our agent, whose nodes lead them. */
-import { memberOf } from '../drivers/agent/members.ts';
+import { memberOf } from '../fleet/member-agent.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../agent/core/counted.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';

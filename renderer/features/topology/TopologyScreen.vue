@@ -61,6 +61,7 @@ import { linkEntries } from './link-menu.ts';
 import { brokenIn } from '../../shared/words/member-links.ts';
 import { keepSame, nodeFacts, type NodeFacts } from '../diagram/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
+import { useSelectedNode } from './selected-node.ts';
 import { useTopologyView } from './view-choice.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
 import { isOnTrial } from '../../shared/words/trial-words.ts';
@@ -71,15 +72,7 @@ const drawer = useDrawer();
 const joining = useJoining();
 
 const cluster = computed(() => fleet.cluster);
-/** The address names the selected node: `#/topology/pve3`. */
-const selected = computed(() => cluster.value?.members.find(({ name }) => name === route.value.rest) ?? null);
-const selectedId = computed(() => selected.value?.nodeId ?? null);
-// The address names the node, and follows it when it is renamed.
-watch(selected, (now, before) => {
-  if (now !== null || before === null || route.value.rest !== before.name) return;
-  const renamed = cluster.value?.members.find(({ nodeId }) => nodeId === before.nodeId);
-  if (renamed !== undefined) goTo({ ...route.value, rest: renamed.name }, true);
-});
+const { select, selected, selectedId } = useSelectedNode(cluster);
 /** Its panel takes the place of all advice. */
 const trial = computed(() => (cluster.value !== null && isOnTrial(cluster.value) ? cluster.value.trial : undefined));
 const failing = computed(() => whatIf.value?.nodeIds ?? []);
@@ -155,11 +148,6 @@ useGuests().follow(GUESTS_EVERY_MS);
 const moving = useGuestDrag(() => cluster.value, left);
 // On the canvas, a node that is dragged is a cable with a label of its own.
 const dragged = computed(() => drag.value ?? (leaving.drag.value?.over ? leaving.drag.value : moving.drag.value));
-
-function select(nodeId: number | null, link: number | null = null): void {
-  const name = cluster.value?.members.find((one) => one.nodeId === nodeId)?.name ?? '';
-  goTo({ screen: 'topology', rest: name, query: link === null ? {} : { link: String(link) } }, true);
-}
 
 /** A click in the list. As on the canvas, it simulates the failure of the node with Alt, and during What if. */
 function click(nodeId: number, { altKey }: MouseEvent): void {

@@ -8,7 +8,7 @@ import { listSome } from './pacemaker-words.ts';
 /** The kind of a finding: the fault of a rule, or the topic of printed lines that no rule has taken. */
 export type Kind = FaultId | `printed ${Topic}`;
 
-export interface Named {
+interface Named {
   readonly firstLine: string;
   readonly subjects: readonly string[];
   readonly nodes: readonly string[];

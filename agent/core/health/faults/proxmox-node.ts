@@ -1,5 +1,5 @@
 /** The faults of the parts that a Proxmox VE node has for itself: its database, its directory in /etc/pve, and its API services. Pure. */
-import { quote, quoteAll } from '../../shell-word.ts';
+import { quoteAll } from '../../shell-word.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { PVE_DATABASE } from '../../tool-output/pve-database.ts';

@@ -9,7 +9,7 @@ import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
 import { ANOTHER_TRIAL_IS_OPEN } from '../adopted/trial/trial.ts';
 import { until } from '../adopted/wait.ts';
-import { memberOf } from '../agent/members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 import { listAllMembers, type CompareHealth, type OpenAddressCluster, type ReachedMember } from './address-cluster.ts';
 
 const SETTLE_MS = 45_000;

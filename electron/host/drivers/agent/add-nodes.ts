@@ -12,7 +12,7 @@ import type { DriverContext } from '../driver.ts';
 import { awaitService, isInService, readReport } from './await-service.ts';
 import { agentOf } from './install-agent.ts';
 import { joinHosts, membersChecks, newcomersChecks, requestOf } from './join.ts';
-import { memberOf } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 /** The title of an operation names at most this many hosts, and only counts more. */
 const MAX_NAMES = 4;

@@ -7,7 +7,8 @@ import { sanitized } from '../../agent/received.ts';
 import type { BridgeRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Answers, Starts } from '../driver.ts';
-import { agentsOf, cancellable, memberOf } from './members.ts';
+import { agentsOf, cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 export const planBridge: Answers<'planBridge'> = async ({ fleet }, clusterId, request) =>
   sanitized(await memberOf(fleet, clusterId).planBridge(request));

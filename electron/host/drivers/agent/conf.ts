@@ -3,7 +3,7 @@ import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
 import { whyNotForBuilds } from '../../../../agent/core/conf/upgrade.ts';
 import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import { withLinkVerdict } from '../../../../agent/core/probe/changed-paths.ts';
-import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import type { ApplyConfRequest, ConfPlan, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import { openCapturedConf } from '../../captures/captured-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -11,7 +11,8 @@ import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, isApplyingConf, putOnTrial } from '../follow-trial.ts';
 import { listOffMembers, whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 import { requireWorkingLinks, testLinks } from '../test-links.ts';
-import { agentOn, cancellable, memberOf } from './members.ts';
+import { agentOn, cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 /** A node whose rollback timer has stopped restarts it on this call, and then follows the cluster's decision. */
 async function restartStoppedTimers(fleet: Fleet, clusterId: string): Promise<string[]> {

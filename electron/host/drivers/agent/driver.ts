@@ -24,7 +24,8 @@ import { addToHa, clearHaError, fenceParameters, haState, planHa, removeFromHa, 
 import { configuredGuests, listGuests } from './list-guests.ts';
 import { renameThroughAgent } from './rename.ts';
 import { changeLive, planLiveChange } from './live-change.ts';
-import { agentOn, memberOf } from './members.ts';
+import { agentOn } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
 import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';

@@ -3,7 +3,8 @@ import { ENGINE_NAMES, type EngineKind } from '../../../../agent/core/conf/engin
 import type { EngineMovePlan } from '../../../../agent/rpc/api.ts';
 import { author } from '../../author.ts';
 import { noSuchNode, type DriverContext } from '../driver.ts';
-import { agentOn, agentsOf, cancellable, memberOf, stopWhenCancelled } from './members.ts';
+import { agentOn, agentsOf, cancellable, stopWhenCancelled } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 /** Plans the change of the engine. Changes nothing; rejects with the reason when it is impossible. */
 export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<EngineMovePlan> {

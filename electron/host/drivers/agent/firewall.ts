@@ -6,12 +6,12 @@ import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Ending } from '../../operations/record.ts';
 import type { DriverContext } from '../driver.ts';
 import { FIREWALL_ON_TRIAL, describeReach } from '../follow-trial.ts';
-import { cancellable, memberOf } from './members.ts';
+import { cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 import { proveNewConnection, throughNewConnection } from '../../fleet/new-connection.ts';
 
 /** Nodes to which the app connects at the same time. */
 const AT_ONCE = 8;
-const TRIAL_POLL_MS = 1_000;
 
 export const firewallOf = async (context: DriverContext, clusterId: string): Promise<FirewallState> =>
   memberOf(context.fleet, clusterId).firewall();

@@ -5,7 +5,8 @@ import { sanitized } from '../../agent/received.ts';
 import type { HaPlan, HaView } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Answers, ClusterDriver, Starts, DriverContext } from '../driver.ts';
-import { cancellable, memberOf } from './members.ts';
+import { cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 /** The window has fields in place of the flags of the command line. */
 export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>

@@ -2,7 +2,8 @@
 import type { LiveRequest, LivePlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { DriverContext } from '../driver.ts';
-import { cancellable, memberOf } from './members.ts';
+import { cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 /** Changes nothing; rejects with the reason when it is impossible. */
 export async function planLiveChange(

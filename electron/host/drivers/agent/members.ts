@@ -1,16 +1,8 @@
 /** The agents of a cluster's members, through which the app changes it. */
 import type { AgentClient } from '../../agent/client.ts';
 import type { ClusterView } from '../../api.ts';
-import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Running } from '../../operations.ts';
-
-/** The member that executes changes of the cluster: the most credible reachable one. */
-export function memberOf(fleet: Fleet, clusterId: string): AgentClient {
-  const client = fleet.reachableMembers(clusterId)[0]?.client ?? null;
-  if (client === null) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
-  return client;
-}
 
 export const agentUnreachable = (name: string): string => `${name} is unreachable: its agent is not connected.`;
 

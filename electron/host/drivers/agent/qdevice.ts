@@ -9,7 +9,8 @@ import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
 import { agentOf } from './install-agent.ts';
-import { cancellable, memberOf } from './members.ts';
+import { cancellable } from './members.ts';
+import { memberOf } from '../../fleet/member-agent.ts';
 
 export async function planQDevice({ fleet }: DriverContext, clusterId: string, hostId: string): Promise<QDevicePlan> {
   const member = memberOf(fleet, clusterId);

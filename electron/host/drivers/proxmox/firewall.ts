@@ -6,7 +6,6 @@ import { valueOf } from '../../../../agent/core/health/observation/observation.t
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { localNetworkOf, proxmoxPlan, readStatus, surroundingsOf } from './firewall-rules.ts';
 import { flowsOf } from './firewall-flows.ts';

@@ -7,7 +7,7 @@ import { err, ok, type Result } from '../../../../../agent/core/result.ts';
 import type { SeenNode } from '../../../../../agent/core/rolling/facts.ts';
 import type { Run } from '../../../../../agent/core/rolling/run.ts';
 import { rebootLine } from '../../../../../agent/core/rolling/scripts.ts';
-import { defineFunctions, quote, withValues } from '../../../../../agent/core/shell-word.ts';
+import { defineFunctions, withValues } from '../../../../../agent/core/shell-word.ts';
 import { visibleLine } from '../../../../../agent/core/visible-text.ts';
 import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/core/updates/node-shell.ts';
 
@@ -16,8 +16,6 @@ const RUN_LOCKED_SCRIPT = readScript('run-locked.sh', import.meta.url);
 const REBOOT_SCRIPT = readScript('reboot.sh', import.meta.url);
 
 const FOLDER = '/run/ringmaster-rolling';
-// shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.
-const MAKE_FOLDER = `mkdir -p -m 700 ${FOLDER}`;
 
 /** These scripts only read. */
 export const NODE_QUESTIONS: readonly Question[] = [
