@@ -30,7 +30,7 @@ export const PROGRAMS = words(`
   pacemakerd passwd paste pcs pct perl pgrep pidof ping pkill pmxcfs ps pve-firewall pvecm pvenode pvesh pvesm pvesr pveversion
   python3
   qemu-img qemu-system-x86_64 qm
-  readlink realpath reboot renice ringmaster-agent rm rmdir rpm
+  readlink realpath reboot renice restorecon ringmaster-agent rm rmdir rpm
   sbd scp sed seq service setpriv setsid sh sha256sum sleep sort sqlite3 ss ssh ssh-add ssh-keygen sshd start-stop-daemon stat
   stdbuf stonith_admin stty sudo sync systemctl systemd-detect-virt systemd-run
   tac tail tar tee timedatectl timeout touch tr truncate tty
@@ -45,7 +45,7 @@ export const PROGRAMS = words(`
 /** Ours are set on the nodes of a lab, and empty elsewhere. The second line comes from /etc/os-release, bash, getopts and Pacemaker,
  * and the third from firewall.sh. */
 export const ENVIRONMENT = words(`
-  HOME IFS LANG LC_ALL LC_CTYPE PATH PPID PWD RINGMASTER_HOSTNAME RINGMASTER_ROOT SECONDS SHELL SUDO_USER
+  HOME IFS LANG LC_ALL LC_CTYPE PATH PPID PWD RINGMASTER_HOSTNAME RINGMASTER_ROOT SECONDS SHELL SSH_ORIGINAL_COMMAND SUDO_USER
   ID PRETTY_NAME VERSION_ID COMP_CWORD COMP_WORDS OPTARG OPTIND OCF_RESKEY_guest
   only_mtime
 `);

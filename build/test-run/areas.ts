@@ -75,9 +75,9 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   witness: 'qdevice',
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes drill shutdown',
-  health: 'captures security probe network metrics incidents may-stop ceph link-history forecast',
+  health: 'intake captures security probe network metrics incidents may-stop ceph link-history forecast',
   adopted: 'pacemaker proxmox',
-  app: 'e2e ssh lab web host command',
+  app: 'e2e ssh lab web host command operations',
   installation: 'build updates cli test-run os',
 };
 

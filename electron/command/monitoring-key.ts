@@ -25,7 +25,8 @@ const CHANGES = {
 export function addMonitoringKeyCommand(program: Command): void {
   const parent = program
     .command('monitoring-key')
-    .description('manage SSH keys that can only read the state of a cluster');
+    .description('manage SSH keys that can only read the state of a cluster')
+    .addHelpText('after', `\nExit codes: ${EXIT_CODES}`);
   for (const [name, change] of Object.entries(CHANGES)) {
     const command = parent
       .command(name)

@@ -1,7 +1,7 @@
 /** Gives the guests of this node their firewalls. A guest whose new rules cannot be loaded keeps those that it has. */
 import type { AsksNode } from '../../os/layout.ts';
 import { CLUSTER_FILE, guestFile } from '../../core/firewall/conf/index.ts';
-import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../core/firewall/guests/plan.ts';
+import { planGuest, type GuestTexts } from '../../core/firewall/guests/plan.ts';
 import { guestRules } from '../../core/firewall/guests/card-chains.ts';
 import { err, messageOf, ok, type Result } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';

@@ -26,8 +26,11 @@ async function changeGuests(context: DrillContext, clusterId: string, request: G
   const id = await guests.changeGuests(context, clusterId, request);
   const stopped = new Promise<undefined>((resolve) => signal?.addEventListener('abort', () => resolve(undefined)));
   if (signal?.aborted === true) return;
-  const error = (await Promise.race([context.operations.wait(id), stopped]))?.error ?? null;
-  if (error !== null) throw new Error(error);
+  const ended = await Promise.race([context.operations.wait(id), stopped]);
+  if (ended === undefined) return;
+  if (ended.error !== null) throw new Error(ended.error);
+  // The drill or the move back has the one result that the user sees.
+  context.operations.dismiss(id);
 }
 
 export function clearVictim(context: DrillContext, clusterId: string, { plan, request }: Drill, signal: AbortSignal) {

@@ -22,7 +22,7 @@ const formatProgram = (): string =>
   [
     '#!/bin/sh',
     '# sshd runs this script for a monitoring key of Ringmaster, whatever the client asks for. It prints a capture.',
-    `capture() (\n${formatCaptureScript().replace(/^#!.*\n/, '')})`,
+    defineFunctions({ capture: `(\n${formatCaptureScript().replace(/^#!.*\n/, '')})` }),
     withValues(SERVE_CAPTURE, { output_mark: OUTPUT_MARK, banner: MONITORING_BANNER }),
   ].join('\n');
 

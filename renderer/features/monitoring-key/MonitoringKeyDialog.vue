@@ -95,7 +95,9 @@ void call.run(load);
       <Banner v-if="call.error.value !== null" tone="bad">{{ call.error.value }}</Banner>
     </form>
     <template #actions>
-      <Button variant="ghost" :icon="Download" :disabled="isEmpty" @click="saveScript()">Save script for Ansible</Button>
+      <Button variant="ghost" :icon="Download" :disabled="isEmpty" @click="saveScript()"
+        >Save script for Ansible</Button
+      >
       <span class="fills"></span>
       <Button @click="emit('close')">Close</Button>
       <Button

@@ -217,7 +217,6 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
               role="option"
               class="row"
               :class="{ bad: row.entry.tone === 'bad', section: group === 'Manual' }"
-              :aria-label="group === 'Manual' ? row.entry.text : undefined"
               :aria-selected="row === current"
               :aria-disabled="row.entry.disabled"
               @mousemove="chosen = rows.indexOf(row)"
@@ -225,7 +224,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
             >
               <component :is="row.entry.icon" class="icon muted icon-16" aria-hidden="true" />
               <Name class="text" :text="row.entry.text" :hits="row.ranges" />
-              <span class="detail">
+              <span class="detail" :aria-hidden="group === 'Manual' || undefined">
                 <Name v-if="placeOf(row.entry) !== ''" :text="placeOf(row.entry)" />
                 <span class="truncate" :title="row.entry.disabled ? row.entry.detail : undefined">{{
                   row.entry.detail

@@ -1,7 +1,7 @@
 /** A corosync.conf that breaks the ring, as the page tells it: on the demo, and on real nodes with either engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { TIMER_STOPPED_FAULT, describeStoppedTrial } from '../../../agent/core/health/cluster/stopped-trial.ts';
 import { reportFault } from '../../../agent/core/health/faults/fault.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -41,12 +41,9 @@ async function assertRollbackIsPrimary(page: Page): Promise<void> {
 }
 
 /** Waits for the end of the trial. Its bar was there without a gap, and no advice was offered beside it. */
-async function toldToItsEnd(page: Page): Promise<string[]> {
+async function toldToItsEnd(page: Page, result: Locator): Promise<string[]> {
   await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
-  await page
-    .getByTestId('ended-line')
-    .getByText(/^Version \d+ was rolled back: /)
-    .waitFor();
+  await result.waitFor();
   await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
   const noted = await page.evaluate<string[]>('window.noted');
   const told = noted.slice(
@@ -115,7 +112,8 @@ describe('on the demo', () => {
     await view.screenshot('trial-broken-configuration');
     await show('topology');
     await view.screenshot('trial-broken');
-    t.diagnostic((await toldToItsEnd(page)).join(' | '));
+    const result = page.getByTestId('ended-line').getByText('Version 1 is running again on all nodes.');
+    t.diagnostic((await toldToItsEnd(page, result)).join(' | '));
     assert.deepEqual(demo.app.snapshot().lab?.demo?.tried, []);
   });
 
@@ -322,7 +320,8 @@ describe('on real nodes whose firewall drops the new port', { skip: whyNoCorosyn
       );
       await broke(page).waitFor();
       await view.screenshot(`trial-real-${engine.replace(' ', '-')}`);
-      t.diagnostic((await toldToItsEnd(page)).join(' | '));
+      const result = page.getByText(/^Version \d+ was rolled back after cluster communication was interrupted\.$/);
+      t.diagnostic((await toldToItsEnd(page, result.first())).join(' | '));
       assert.doesNotMatch(run('pve2', 'cat /etc/corosync/corosync.conf'), /6000/);
     });
   }

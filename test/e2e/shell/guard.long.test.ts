@@ -66,7 +66,7 @@ test('read-only mode disables every change with its reason, and no gesture opens
   await at('view-list').click();
   await at('node-pve2').click();
   await at('node-pve2').getByRole('button').first().press('Delete');
-  await page.getByText('This is not possible now').waitFor();
+  await page.getByText('This is not possible now', { exact: true }).waitFor();
   assert.equal(await page.getByRole('dialog').count(), 0);
   assert.ok(await at('remove-node').isDisabled());
   await at('view-ring').click();

@@ -46,6 +46,8 @@ function failureTests(lab: ReleasedLab, writers: () => Writers): void {
 
   test('without a leader, a node returns to its former agent by itself when the new one does not work', async () => {
     const former = lab.versionOn('pve3');
+    // The failed upgrade has left a copy of that version, which is broken only on pve2.
+    lab.run('pve3', `rm -rf /var/lib/ringmaster/agents/${BROKEN_VERSION}`);
     // The installation waits 15 s for the new pmxcfs, and then ends without it.
     await lab.upgrade('pve3', brokenAgent(lab.bundle, join(folder, 'alone'), 'pve3', { leader: 18, own: 0 }));
     assert.ok(isGuarded('pve3'));

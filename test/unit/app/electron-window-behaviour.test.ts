@@ -1,6 +1,6 @@
 /** How the window behaves among others: its place, its notifications, its links, and its question before it closes. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -37,7 +37,7 @@ describe('the place of the window', () => {
       const place = { x: 1, y: 2, width: 1000, height: 700, maximised: true };
       savePlace(folder, place);
       assert.deepEqual(readPlace(folder), place);
-      writeFileSync(join(folder, readdirSync(folder)[0] ?? ''), '{"x":1');
+      writeFileSync(join(folder, 'window.json'), '{"x":1');
       assert.equal(readPlace(folder), null);
     } finally {
       rmSync(folder, { recursive: true });

@@ -178,7 +178,7 @@ test('acknowledgements survive a restart, apply to one cluster, and replace a da
     [1, 1, 0],
   );
   open().add('web', [event], Date.now() + 15 * 86_400_000);
-  assert.deepEqual([open().of('payroll'), readdirSync(folder)], [[], ['acknowledged.json']]);
+  assert.deepEqual([open().of('payroll'), readdirSync(folder).sort()], [[], ['.lock', 'acknowledged.json']]);
 
   writeFileSync(join(folder, 'acknowledged.json'), '{');
   open().add('payroll', [event]);

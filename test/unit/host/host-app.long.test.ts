@@ -30,6 +30,9 @@ import { HostApp } from '../../../electron/host/app.ts';
 import type { BackendApi, HostEvent, Snapshot } from '../../../electron/host/api.ts';
 import type { RendererChannel } from '../../../electron/host/renderer-channel.ts';
 import type { Lab, LabStatus } from '../../../electron/lab/lab.ts';
+import packageFile from '../../../package.json' with { type: 'json' };
+
+const VERSION = `${packageFile.version}-test`;
 
 const { Server } = ssh2;
 const here = dirname(fileURLToPath(import.meta.url));
@@ -130,7 +133,7 @@ function writeBundle(): void {
     'ringmaster-agent': wrapper,
   });
   const runtime = { id: 'test', ...archive('runtime', { node: `#!/bin/sh\nexec '${process.execPath}' "$@"\n` }) };
-  const manifest = { version: '0.0.0-test', program, runtimes: { x64: runtime, arm64: runtime } };
+  const manifest = { version: VERSION, program, runtimes: { x64: runtime, arm64: runtime } };
   writeFileSync(join(bundle, 'manifest.json'), JSON.stringify(manifest));
 }
 
@@ -271,7 +274,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
 
   test('hosts of the lab appear, and the agent is installed on those that ask for it', async () => {
     await Promise.all([install('pve1'), install('pve2')]);
-    assert.ok(existsSync(join(node('pve1').root, 'var/lib/ringmaster/agents/0.0.0-test/agent.mjs')));
+    assert.ok(existsSync(join(node('pve1').root, 'var/lib/ringmaster/agents', VERSION, 'agent.mjs')));
     assert.deepEqual(readdirSync(join(node('pve1').root, 'var/lib/ringmaster/incoming')), []);
     const cluster = await page.until('the cluster', ({ clusters }) => clusters[0]);
     assert.equal(cluster.summary, 'Quorate: 2 of 2 votes, 2 needed.');
@@ -324,13 +327,16 @@ describe('the host, with nodes that it reaches over SSH', () => {
     const left = waiting.remainingMs ?? 0;
     assert.ok(left > 50_000 && left <= 60_000, String(left));
 
+    const second = page.call('applyConf', 'lab:scripted', request(5, opened.file.digest));
+    await assert.rejects(second, /is changing corosync\.conf|is in progress/);
+
+    assert.match(await page.call('confirmConf', 'lab:scripted'), /@.* keeps it/);
+    await page.until('nothing waits', ({ clusters }) => clusters.find(({ apply }) => apply === null));
+
     const stale = await page.call('applyConf', 'lab:scripted', request(5, opened.file.digest));
     const refused = await page.operation(stale.operation);
     assert.equal(refused.state, 'failed');
     assert.equal(refused.error, 'It was changed meanwhile.');
-
-    assert.match(await page.call('confirmConf', 'lab:scripted'), /@.* keeps it/);
-    await page.until('nothing waits', ({ clusters }) => clusters.find(({ apply }) => apply === null));
   });
 
   test('a host without agent is checked, and a join that fails leaves the cluster as it was', async () => {
@@ -372,7 +378,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
       clusters.find((one) => one.members.filter(({ state }) => state === 'member').length === 3),
     );
     assert.equal(cluster.summary, 'Quorate: 3 of 3 votes, 2 needed.');
-    await assert.rejects(page.call('uninstallAgent', 'lab-spare1'), /is a node of scripted/);
+    await assert.rejects(page.call('uninstallAgent', 'lab-spare1'), /spare1 is a node of a cluster/);
   });
 
   test('a killed node is unreachable at once and the picture comes from another; it comes back by itself', async () => {
@@ -459,12 +465,12 @@ describe('the host, with nodes that it reaches over SSH', () => {
       version: string;
       program: object;
     };
-    const damaged = { ...manifest, version: '0.0.1-test', program: { ...manifest.program, sha256: '0'.repeat(64) } };
+    const damaged = { ...manifest, version: '99.0.0-test', program: { ...manifest.program, sha256: '0'.repeat(64) } };
     writeFileSync(join(bundle, 'manifest.json'), JSON.stringify(damaged));
     const { operation } = await page.call('installAgent', 'lab-pve1');
     const failed = await page.operation(operation);
     assert.match(failed.error ?? '', /upload is corrupted/);
-    assert.ok(!existsSync(join(node('pve1').root, 'var/lib/ringmaster/agents/0.0.1-test')));
+    assert.ok(!existsSync(join(node('pve1').root, 'var/lib/ringmaster/agents/99.0.0-test')));
     writeFileSync(join(bundle, 'manifest.json'), JSON.stringify(manifest));
   });
 });

@@ -345,7 +345,7 @@ describe('joining, on the new node', () => {
 
   test('that was too slow for members that hear no calls says so, and does not suspect the network', async () => {
     const failure = await joinCluster(slowNode(40_000).ports, await ticketFor('pve2'), stepWatcher()).catch(String);
-    assert.match(`${failure}`, /This node took 40 s to start\. .* older agents\) wait only 25 s/);
+    assert.match(`${failure}`, /This node took 40 s to start\. .* no progress reports wait only 25 s/);
     assert.doesNotMatch(`${failure}`, /5405|firewall/);
   });
 

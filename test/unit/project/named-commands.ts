@@ -86,7 +86,9 @@ const faultsOfOptions = (command: Command, words: readonly string[]): string[] =
 function faultsOfNpm([verb = '', ...rest]: readonly string[]): string[] {
   if (verb !== 'run' && verb !== 'start') return [];
   const script = verb === 'run' ? (rest[0] ?? '') : verb;
-  const file = /\S+\.ts\b/.exec(scripts[script] ?? '')?.[0];
+  // build/ringmaster.cjs hands these two on.
+  const launched: Readonly<Record<string, string>> = { start: 'build/start.ts', lab: 'electron/lab/command.ts' };
+  const file = /\S+\.ts\b/.exec(launched[script] ?? scripts[script] ?? '')?.[0];
   if (file === undefined) return Object.hasOwn(scripts, script) ? [] : ['no such script'];
   const given = rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : [];
   // Each bench reads its own options.

@@ -94,10 +94,6 @@ export interface GuestMistake {
 const isSet = (file: FirewallFile, name: string, otherwise: boolean): boolean =>
   Number(optionIn(file, name) ?? otherwise) !== 0;
 
-/** As in Proxmox VE, `enable: 0` in host.fw does not switch the firewalls of guests off. */
-export const isGuestFirewallOn = ({ cluster, guest }: GuestTexts): boolean =>
-  [guest, cluster].every((text) => isSet(parseFirewall(text), 'enable', false));
-
 export function planGuest({
   cards,
   localNetwork,
@@ -110,6 +106,7 @@ export function planGuest({
   const guest = parseFirewall(texts.guest);
   // A file with an error may have lost its "enable: 1" by that error, so only a correct file switches the firewall off.
   const inCluster = firstError(CLUSTER_FILE, texts.cluster, 'cluster.fw', texts.cluster);
+  // As in Proxmox VE, `enable: 0` in host.fw does not switch the firewalls of guests off.
   if (inCluster === null && !isSet(cluster, 'enable', false)) return ok('off');
   const inGuest = firstError(guestFile(vmid), texts.guest, 'guest.fw', texts.cluster);
   if (inGuest === null && !isSet(guest, 'enable', false)) return ok('off');

@@ -273,9 +273,7 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService, pred
     const reason = quorate ? 'No other node is available to HA.' : 'The remaining nodes would have no quorum.';
     const maintained = ha.nodes.find(({ name, state }) => name !== node.name && state === 'standby');
     const remedy =
-      quorate && maintained !== undefined
-        ? adviseOnMaintenance([maintained.name])
-        : adviseOnNoNodeLeft(facts.cluster);
+      quorate && maintained !== undefined ? adviseOnMaintenance([maintained.name]) : adviseOnNoNodeLeft(facts.cluster);
     return { fault: NO_NODE_LEFT, fate: 'unprotected', reason, isCommon: true, remedy };
   }
   const { fate, hindered = [], isAtRisk = false, obstacle, reason = '', to } = recovery;
