@@ -13,6 +13,7 @@ import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layo
 import { err, messageOf, ok, type Result } from '../../core/result.ts';
 import type { NodeId } from '../../core/totem/ids.ts';
 import { TAG_BYTES, type ClusterKey, type SessionKey } from '../../core/totem/security/cluster-key.ts';
+import { gcmKey, type GcmKey } from './gcm.ts';
 
 /**
  * The values of crypto_cipher in corosync.conf(5). All are AES in GCM mode, which authenticates too, so crypto_hash is
@@ -65,7 +66,7 @@ class AeadSession implements SessionKey {
   readonly #algorithm: CipherGCMTypes;
   readonly #bytes: Buffer;
   /** Made at the first use: most unknown sessions need only the voucher. */
-  #key: KeyObject | null = null;
+  #key: GcmKey | null = null;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
 
   constructor(algorithm: CipherGCMTypes, bytes: Buffer, voucher: number) {
@@ -75,17 +76,33 @@ class AeadSession implements SessionKey {
   }
 
   seal(counter: number, datagram: Uint8Array, head: number, plain: Uint8Array): void {
-    const cipher = createCipheriv(this.#algorithm, this.#secretKey(), this.#nonceFor(counter), OPTIONS);
+    this.#ready(counter).seal(this.#nonce, datagram, head, plain);
+  }
+
+  open(counter: number, datagram: Uint8Array, head: number): Uint8Array | null {
+    return datagram.length - TAG_BYTES < head ? null : this.#ready(counter).open(this.#nonce, datagram, head);
+  }
+
+  /** Sets the nonce, 96 bits that end with the counter (NIST SP 800-38D, section 8.2.1), and returns the key. */
+  #ready(counter: number): GcmKey {
+    this.#nonce.writeUIntBE(counter, NONCE_BYTES - 6, 6);
+    this.#key ??= gcmKey(this.#algorithm, this.#bytes) ?? cryptoKey(this.#algorithm, createSecretKey(this.#bytes));
+    return this.#key;
+  }
+}
+
+/** With node:crypto. */
+export const cryptoKey = (algorithm: CipherGCMTypes, key: KeyObject): GcmKey => ({
+  seal: (nonce, datagram, head, plain) => {
+    const cipher = createCipheriv(algorithm, key, nonce, OPTIONS);
     cipher.setAAD(datagram.subarray(0, head));
     datagram.set(cipher.update(plain), head);
     cipher.final(); // empty: GCM has no padding
     datagram.set(cipher.getAuthTag(), head + plain.length);
-  }
-
-  open(counter: number, datagram: Uint8Array, head: number): Uint8Array | null {
+  },
+  open: (nonce, datagram, head) => {
     const end = datagram.length - TAG_BYTES;
-    if (end < head) return null;
-    const decipher = createDecipheriv(this.#algorithm, this.#secretKey(), this.#nonceFor(counter), OPTIONS);
+    const decipher = createDecipheriv(algorithm, key, nonce, OPTIONS);
     decipher.setAAD(datagram.subarray(0, head));
     decipher.setAuthTag(datagram.subarray(end));
     const plain = decipher.update(datagram.subarray(head, end));
@@ -95,18 +112,8 @@ class AeadSession implements SessionKey {
       return null; // final() throws only for a wrong tag
     }
     return plain;
-  }
-
-  #secretKey(): KeyObject {
-    return (this.#key ??= createSecretKey(this.#bytes));
-  }
-
-  /** The nonce has 96 bits and ends with the counter (NIST SP 800-38D, section 8.2.1). */
-  #nonceFor(counter: number): Buffer {
-    this.#nonce.writeUIntBE(counter, NONCE_BYTES - 6, 6);
-    return this.#nonce;
-  }
-}
+  },
+});
 
 /** Bytes. Corosync's limits: at least 1024 bits, and at most the 4096 bytes of knet. */
 const MIN_KEY_LENGTH = 128;
