@@ -9,12 +9,17 @@
  * default timeouts; the hosts have two more networks (lab/host.ts). As pcs leaves it, it is not enabled at boot. hp4 runs
  * corosync-qnetd, which the cluster does not use at first. `up({ hasSpare: true })` adds hp5, a host to join. It has the packages and
  * the fence agent, but is not in the fence device's `pcmk_host_list`.
+ *
+ * `up({ size: 2 })` leaves hp3 off, and gives hp1 and hp2 `two_node` and a fencing delay that favors hp1. With `hasQDevice`, the cluster
+ * uses hp4 from its first start, without TLS.
  */
 import assert from 'node:assert/strict';
 import { appendFileSync, readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { setValue } from '../../agent/core/conf/index.ts';
+import { suggestAlgorithm, withQDevice } from '../../agent/core/conf/qdevice-edits.ts';
 import { until } from '../../agent/os/wait.ts';
-import { debianOfRun } from './lab/base-root.ts';
+import { debianOfRun, type Debian } from './lab/base-root.ts';
 import { HostLab } from './lab/host-lab.ts';
 import { DISABLE, type Host } from './lab/host.ts';
 import { FIRST_CIB, FIRST_KEYS, PASSWORD, provideClusterFiles } from './pcs-setup.ts';
@@ -89,23 +94,45 @@ for id in power address app db; do
     sed 's/.* role="\([A-Za-z]*\)".*/\1/' | sort | xargs)"
 done`;
 
-export const PACEMAKER_READY = [
+/** The lines of `PACEMAKER_FACTS` in a healthy cluster of these nodes. */
+export const listReadyFacts = (nodes: readonly Host[]): string[] => [
   'maintenance mode=false',
-  'online nodes=hp1 hp2 hp3',
+  `online nodes=${nodes.map(({ name }) => name).join(' ')}`,
   'resource power=Started',
   'resource address=Started',
   'resource app=Started',
-  'resource db=Promoted Unpromoted Unpromoted',
+  `resource db=Promoted${' Unpromoted'.repeat(nodes.length - 1)}`,
 ];
 
-export class PcsCluster {
+function addQDevice(conf: string, { address }: Host): string {
+  const facts = { dialect: 'corosync3', hasTree: false, running: null } as const;
+  const added = withQDevice(conf, { host: address, algorithm: suggestAlgorithm(conf, facts) }, facts);
+  assert.ok(added.ok);
+  return setValue(added.value, 'quorum.device.net', 'tls', 'off');
+}
+
+export interface PcsShape {
+  readonly size: 2 | 3;
+  readonly hasQDevice?: boolean;
+}
+
+interface PcsOptions {
+  readonly hasSpare?: boolean;
+  /** Changes corosync.conf before Corosync first starts. */
+  readonly editConf?: (text: string) => string;
+  readonly debian?: Debian;
+}
+
+export type PcsNodes = readonly [Host, Host, ...Host[]];
+
+export class PcsCluster<Nodes extends PcsNodes = readonly [Host, Host, Host]> {
   readonly lab: HostLab;
-  readonly nodes: readonly [Host, Host, Host];
+  readonly nodes: Nodes;
   readonly qnetd: Host;
   readonly power: PowerSwitch;
   readonly #spare: Host | undefined;
 
-  private constructor(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host, power: PowerSwitch) {
+  private constructor(lab: HostLab, nodes: Nodes, qnetd: Host, power: PowerSwitch) {
     this.lab = lab;
     this.nodes = nodes;
     this.qnetd = qnetd;
@@ -118,22 +145,26 @@ export class PcsCluster {
     return this.#spare;
   }
 
-  /** Creates the cluster, and waits until all resources run. `editConf` can change corosync.conf before Corosync first starts. */
+  /** Creates the cluster, and waits until all resources run. Without a shape, it has three nodes. */
+  static up(options?: PcsOptions): Promise<PcsCluster>;
+  static up(options: PcsOptions & PcsShape): Promise<PcsCluster<PcsNodes>>;
   static async up({
+    size = 3,
+    hasQDevice = false,
     hasSpare = false,
     editConf = (text: string) => text,
     debian = debianOfRun(),
-  } = {}): Promise<PcsCluster> {
+  }: PcsOptions & Partial<PcsShape> = {}): Promise<PcsCluster<PcsNodes>> {
     const lab = await HostLab.install(
       Array.from({ length: hasSpare ? 5 : 4 }, () => debian),
       PACKAGES,
     );
     try {
       for (const host of lab.hosts) appendFileSync(host.path('/etc/default/pcsd'), FEWER_WORKERS);
-      await Promise.all(lab.hosts.map((host) => (host.number > 4 ? host.start() : bootWithoutServices(host))));
       const [hp1, hp2, hp3, hp4, ...spares] = lab.hosts;
       assert.ok(hp1 && hp2 && hp3 && hp4);
-      const nodes = [hp1, hp2, hp3] as const;
+      const nodes: PcsNodes = size === 2 ? [hp1, hp2] : [hp1, hp2, hp3];
+      await Promise.all([...[...nodes, hp4].map(bootWithoutServices), ...spares.map((host) => host.start())]);
       const cluster = new PcsCluster(lab, nodes, hp4, await PowerSwitch.install([...nodes, ...spares]));
       await Promise.all([
         ...nodes.map((host) => host.run(`${DISABLE} --now corosync-qnetd\n${PREPARE}\n${START_PCSD}`)),
@@ -142,7 +173,8 @@ export class PcsCluster {
           host.run(`${DISABLE} --now corosync-qnetd\ncp /etc/corosync/corosync.conf ${EXAMPLE_CONF}`),
         ),
       ]);
-      await cluster.restart(editConf(await provideClusterFiles(nodes)));
+      const conf = await provideClusterFiles(nodes);
+      await cluster.restart(editConf(hasQDevice ? addQDevice(conf, hp4) : conf));
       await cluster.waitForResources();
       return cluster;
     } catch (error) {
@@ -161,7 +193,7 @@ export class PcsCluster {
   }
 
   /**
-   * Kills the cluster in any state, and starts hp1 to hp3 with this corosync.conf, and their first CIB, keys and pcsd tokens. Does not
+   * Kills the cluster in any state, and starts its nodes with this corosync.conf, and their first CIB, keys and pcsd tokens. Does not
    * wait for the resources. After a join, call `resetSpare` first.
    */
   async restart(conf: string): Promise<void> {
@@ -178,7 +210,7 @@ cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND`;
     // With a short dc-deadtime, Pacemaker would fence a node that has not joined yet.
     const start = `set -e
 systemctl start corosync ${/^\s*device \{/m.test(conf) ? 'corosync-qdevice' : ''}
-timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3"; do sleep 0.3; done'`;
+timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *${this.nodes.length}"; do sleep 0.3; done'`;
     await Promise.all(this.nodes.map((host) => host.run(start)));
     await Promise.all(this.nodes.map((host) => host.run('systemctl start pacemaker')));
     this.power.isEnabled = true;
@@ -188,7 +220,7 @@ timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3"; do sleep 
     let facts = '';
     const areRunning = async (): Promise<boolean> => {
       facts = (await this.nodes[0].attempt(PACEMAKER_FACTS)).stdout;
-      return PACEMAKER_READY.every((line) => facts.split('\n').includes(line));
+      return listReadyFacts(this.nodes).every((line) => facts.split('\n').includes(line));
     };
     assert.ok(await until(areRunning, 120_000, 500), `the resources did not start:\n${facts}`);
   }

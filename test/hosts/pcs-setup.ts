@@ -16,17 +16,22 @@ const NETWORK_MARK = '@NETWORK@';
 
 const SAVE_KEYS = `cd / && tar -cf ${FIRST_KEYS} etc/corosync/authkey etc/pacemaker/authkey var/lib/pcsd/known-hosts var/lib/pcsd/pcs_users.conf`;
 
+const listNames = (nodes: readonly Host[]): string => nodes.map(({ name }) => name).join(' ');
+
+/** Of two nodes that lose each other, hp1 survives: its fencing waits this long. */
+const PAIR_DELAY_S = 15;
+
 /**
  * The CIB is written before the first start, so that the first DC is elected after 2 s instead of 20 s. Pacemaker sees the load of this
  * machine, and would run one action at a time without a high load-threshold.
  */
 const setUp = (nodes: readonly Host[]): string => `set -e
-pcs host auth hp1 hp2 hp3 -u hacluster -p ${PASSWORD}
+pcs host auth ${listNames(nodes)} -u hacluster -p ${PASSWORD}
 pcs cluster setup web ${nodes.map(({ name, address }) => `${name} addr=${address}`).join(' ')}
 cibadmin --empty > ${FIRST_CIB}
 pcs -f ${FIRST_CIB} property set dc-deadtime=2s
 CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%
-pcs -f ${FIRST_CIB} stonith create power fence_lab pcmk_host_list='hp1 hp2 hp3'
+pcs -f ${FIRST_CIB} stonith create power fence_lab pcmk_host_list='${listNames(nodes)}' ${nodes.length === 2 ? `pcmk_delay_base=hp1:${PAIR_DELAY_S}s` : ''}
 pcs -f ${FIRST_CIB} resource create address ocf:pacemaker:Dummy
 pcs -f ${FIRST_CIB} resource create app ocf:pacemaker:Dummy
 pcs -f ${FIRST_CIB} resource group add service address app
@@ -57,6 +62,7 @@ export async function provideClusterFiles(nodes: readonly [Host, ...Host[]]): Pr
   const recipe = createHash('sha256')
     .update(await readFile(import.meta.filename))
     .update(versions)
+    .update(listNames(nodes))
     .digest('hex');
   // The files are cached next to the hosts' Debian root, so that they are deleted when that is rebuilt.
   const copy = join(dirname(await HostLab.prepare(console.log, first.debian)), `pcs-${recipe.slice(0, 8)}`);

@@ -3,7 +3,7 @@ import type { Reset } from '../apply-matrix/availability.ts';
 import type { Target, TargetNode } from '../apply-matrix/target.ts';
 import type { Host } from './lab/host.ts';
 import { mapNodes, setEnabled, toFencedNode, unitFacts, unitLogs } from './matrix-hosts.ts';
-import { PACEMAKER_FACTS, PACEMAKER_READY, type PcsCluster } from './pcs-cluster.ts';
+import { listReadyFacts, PACEMAKER_FACTS, type PcsCluster } from './pcs-cluster.ts';
 import { FIRST_CIB } from './pcs-setup.ts';
 import { LOG_RESOURCES } from './resource-log.ts';
 
@@ -40,7 +40,7 @@ export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promis
     qnetd: { host: qnetd.address, tls: 'off' },
     sharedConf: null,
     factsScript: unitFacts(STACK) + PACEMAKER_FACTS,
-    readyFacts: PACEMAKER_READY,
+    readyFacts: listReadyFacts(nodes),
     startScript: 'systemctl start corosync pacemaker',
     logsScript: unitLogs(`${STACK} ringmaster-trial`),
     async reset({ conf: text, hasQDevice, isEnabledAtBoot }) {

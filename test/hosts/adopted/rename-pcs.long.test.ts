@@ -6,7 +6,7 @@ import { isPaused, pauseJobAt, resumeJob, waitForJob } from '../job-pauses.ts';
 import { whyNoTesting } from '../lab/base-root.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { PACEMAKER_FACTS, PACEMAKER_READY, PcsCluster } from '../pcs-cluster.ts';
+import { listReadyFacts, PACEMAKER_FACTS, PcsCluster } from '../pcs-cluster.ts';
 import { confirmAll, PcsApp, waitForOutput } from '../pcs-membership.ts';
 import { checkFootprint } from '../security/footprint.ts';
 import { chooseCases, nameOf, type Interruption } from './proxmox/interruptions.ts';
@@ -48,7 +48,9 @@ describe('a rename with pcs', { skip }, () => {
   }
 
   async function assertNamed(): Promise<void> {
-    const wanted = PACEMAKER_READY.map((line) => line.replace('hp3', name)).join('\n');
+    const wanted = listReadyFacts(cluster.nodes)
+      .map((line) => line.replace('hp3', name))
+      .join('\n');
     let facts = '';
     const isReady = async (): Promise<boolean> =>
       (facts = (await hp1.attempt(PACEMAKER_FACTS)).stdout.trim()) === wanted;
