@@ -5,6 +5,7 @@ import { readFileOrNull } from '../os/durable-file.ts';
 import type { Services } from '../os/services.ts';
 import { messageOf } from '../core/result.ts';
 import { isDevice, readConfiguration, removalWord, type Configuration } from '../core/pacemaker/configuration.ts';
+import { editCibWith } from '../core/pacemaker/edit-cib.ts';
 import { readMonitor, type SeenState } from '../core/pacemaker/monitor.ts';
 import { CONFIGURATION_FILE } from '../core/pacemaker/read-cib.ts';
 import { runTool, runToolWell } from './run-command.ts';
@@ -62,43 +63,7 @@ export async function presentConfiguration(): Promise<Configuration> {
   return readConfiguration(stdout);
 }
 
-/**
- * Elements with ids for the configuration: missing ones are added, existing ones are changed. All changes take effect at once.
- */
-export interface Written {
-  readonly resources?: readonly string[];
-  readonly constraints?: readonly string[];
-}
-
-export async function putIntoConfiguration({ constraints = [], resources = [] }: Written): Promise<void> {
-  const first = resources.join('');
-  const second = constraints.join('');
-  const xml = `<configuration><resources>${first}</resources><constraints>${second}</constraints></configuration>`;
-  const scope = ['--scope', 'configuration', '--xml-pipe', '--sync-call'];
-  await runToolWell('cibadmin', ['--modify', '--allow-create', ...scope], xml);
-}
-
-/** Removes an element; its name and id are enough. Does nothing when there is none. */
-export const removeFromConfiguration = async (
-  scope: 'resources' | 'constraints',
-  element: string,
-  id: string,
-): Promise<void> =>
-  void (await runToolWell(
-    'cibadmin',
-    ['--delete', '--scope', scope, '--xml-pipe', '--sync-call'],
-    `<${element} id="${escaped(id)}"/>`,
-  ));
-
-/** Sets a property of the whole cluster, such as stonith-enabled. Null removes it. */
-export const setProperty = async (name: string, value: string | null): Promise<void> =>
-  void (await runToolWell('crm_attribute', [
-    '--type',
-    'crm_config',
-    '--name',
-    name,
-    ...(value === null ? ['--delete'] : ['--update', value]),
-  ]));
+export const { putIntoConfiguration, removeFromConfiguration, setProperty } = editCibWith(runToolWell);
 
 /** Sets a meta attribute of a resource, such as target-role or is-managed. Null removes it. */
 export const setMeta = async (id: string, name: string, value: string | null): Promise<void> =>

@@ -90,7 +90,7 @@ export type * from '../core/guests/storages/schemas.ts';
 export type { GuestRequest } from '../guests/carry-out.ts';
 export type * from '../changes/bridge/bridge-requests.ts';
 export type * from '../changes/firewall/state.ts';
-export type { FenceParameter } from '../pacemaker/fencing/agent-parameters.ts';
+export type { FenceParameter } from '../core/pacemaker/fencing/agent-parameters.ts';
 export type { FencingRequest, HaRequest, HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
 export type * from '../core/pacemaker/ha-state.ts';
 export type { QDevicePlan } from '../changes/qdevice/set-up.ts';

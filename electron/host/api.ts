@@ -13,6 +13,7 @@ import type { DrillCalls } from './api/drill.ts';
 import type { FileCalls } from './api/files.ts';
 import type { FirewallCalls } from './api/firewall.ts';
 import type { GuestCalls, GuestPageCalls, StorageCalls } from './api/guests.ts';
+import type { FencingCalls } from './api/fencing.ts';
 import type { HaCalls } from './api/ha.ts';
 import type { HealthCalls, IncidentCalls } from './api/health.ts';
 import type { BridgeCalls, HostCalls, HostView, OtherNodesCalls } from './api/hosts.ts';
@@ -37,6 +38,7 @@ export type * from './api/drill.ts';
 export type * from './api/files.ts';
 export type * from './api/firewall.ts';
 export type * from './api/guests.ts';
+export type * from './api/fencing.ts';
 export type * from './api/ha.ts';
 export type * from './api/health.ts';
 export type * from './api/hosts.ts';
@@ -141,6 +143,7 @@ export interface BackendApi
     FirewallCalls,
     GuestCalls,
     GuestPageCalls,
+    FencingCalls,
     HaCalls,
     HealthCalls,
     HostCalls,

@@ -3,6 +3,7 @@
  * a forgotten declaration adds an entry and never loses one.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { isSecret as isSecretOption } from '../../agent/core/pacemaker/fencing/agent-parameters.ts';
 
 export interface ChangeScope {
   /** The title of the operation, if there is one. */
@@ -37,5 +38,7 @@ export async function runReading<T>(work: () => T | Promise<T>): Promise<T> {
 export function findSecrets(value: unknown, isSecret = false): string[] {
   if (typeof value === 'string') return isSecret && value !== '' ? [value] : [];
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([name, inner]) => findSecrets(inner, isSecret || /passw|secret/i.test(name)));
+  return Object.entries(value).flatMap(([name, inner]) =>
+    findSecrets(inner, isSecret || /passw|secret/i.test(name) || (typeof inner === 'string' && isSecretOption(name))),
+  );
 }

@@ -1,5 +1,5 @@
 /** Pacemaker's resources in a cut. Each prerequisite of a failover has a resource that meets it, and a flaw. Pure. */
-import { serviceId, serviceXml } from '../../agent/pacemaker/written.ts';
+import { serviceId, serviceXml } from '../../agent/core/pacemaker/written.ts';
 import { writeFile } from '../broken-states/fault.ts';
 import { RUN_LOG } from '../hosts/lab/host-lab.ts';
 import { PRIVATE_NETWORKS } from '../hosts/lab/rack.ts';

@@ -6,7 +6,7 @@ import type { PublishedGuests } from '../../guests/reports/published-guests.ts';
 import type { Configuration } from '../../core/pacemaker/configuration.ts';
 import type { Sbd } from '../../core/pacemaker/fencing/sbd.ts';
 import type { SeenState } from '../../core/pacemaker/monitor.ts';
-import type { WrittenDevice } from '../../pacemaker/written.ts';
+import type { WrittenDevice } from '../../core/pacemaker/written.ts';
 import type { Result } from '../../core/result.ts';
 import type { NodeFacts } from '../../core/rollout/record.ts';
 import type { AddressChange, ChangeKind, ShapeChange, DependentVerdict } from '../../core/changes/dependents/change.ts';

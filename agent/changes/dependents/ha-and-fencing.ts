@@ -3,7 +3,7 @@ import { deviceOf, model, parse } from '../../core/conf/index.ts';
 import { listed, nameOrId } from '../../core/conf/named-node.ts';
 import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
 import { fencingKind, guestOf, isDevice, nameOfResource } from '../../core/pacemaker/configuration.ts';
-import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
+import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../core/pacemaker/fencing/node-devices.ts';
 import { restartRisk } from '../../core/conf/watchdogs/quorum-risk.ts';
 import { isArmed, judgeSelfFencing, whyNotBeside, type SbdState } from '../../core/conf/watchdogs/self-fencing.ts';
 import { quote, quoteAll } from '../../core/shell-word.ts';

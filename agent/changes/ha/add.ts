@@ -7,7 +7,7 @@ import { readStartup } from '../../core/guests/conf/startup.ts';
 import { DOWN_S } from '../../core/guests/conf/startup.ts';
 import { SOFTDOG_LIMIT } from '../../pacemaker/fencing/softdog.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
-import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
+import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../core/pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Check, type Say, type Watcher } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';

@@ -1,5 +1,6 @@
 /** Requests for high availability, and the plan that a person sees before anything is changed. Types only. */
-import type { FenceParameter } from '../../pacemaker/fencing/agent-parameters.ts';
+import type { FenceParameter } from '../../core/pacemaker/fencing/agent-parameters.ts';
+import type { FenceDeviceRequest } from '../../core/pacemaker/fencing/store-devices.ts';
 import type { HaState } from '../../core/pacemaker/ha-state.ts';
 import type { Check, PlannedStep } from '../../core/procedure.ts';
 
@@ -19,15 +20,7 @@ export type FencingRequest =
       /** A node without a watchdog card loads the kernel's softdog. */
       readonly softdog?: boolean;
     }
-  | {
-      readonly kind: 'agent';
-      /** fence_ipmilan, or another one that the nodes have. */
-      readonly agent: string;
-      /** Options of the agent, the same for all nodes. */
-      readonly options: Readonly<Record<string, string>>;
-      /** By the name of the node: ip and the like. */
-      readonly nodeOptions: Readonly<Record<string, Readonly<Record<string, string>>>>;
-    };
+  | FenceDeviceRequest;
 
 export interface HaPlan {
   /** `warn`: the plan takes care of it, or it is worth knowing. `fail`: a person has to do something first. */

@@ -13,7 +13,7 @@ import { installResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { systemctl } from '../../os/services.ts';
 import { askDevice, fenceAgents, installFenceAgent, ownController } from '../../pacemaker/fencing/ask-device.ts';
-import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
+import type { DeviceAnswer } from '../../core/pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { SBD_FILE, watchdogSettings, type Sbd } from '../../core/pacemaker/fencing/sbd.ts';
 import { ensureWatchdog, ownMachine, type Watchdog } from '../../pacemaker/fencing/softdog.ts';

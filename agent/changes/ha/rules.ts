@@ -5,7 +5,7 @@ import type { Say } from '../../core/procedure.ts';
 import { findResource } from './find-resource.ts';
 import { nameOfResource, type Configuration, type Primitive } from '../../core/pacemaker/configuration.ts';
 import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
-import { pairXml, preferXml } from '../../pacemaker/written.ts';
+import { pairXml, preferXml } from '../../core/pacemaker/written.ts';
 import { readXml, valueOf } from '../../core/pacemaker/xml.ts';
 import type { Node } from '../../node/node.ts';
 import type { HaRuleRequest } from './ha-requests.ts';

@@ -74,6 +74,7 @@ export const ACTIONS = {
   'edit-guests': { needs: 'writable', procedure: 'guestEditing' },
   'edit-backup-jobs': { needs: 'writable', procedure: 'backupJobs' },
   'set-up-ha': { needs: 'writable', waitsFor: 'cluster', procedure: 'haSetup' },
+  'set-up-fencing': { ...RECONFIGURES, procedure: 'fencing' },
   'clear-ha-error': { needs: 'writable', procedure: 'haControl' },
   'disarm-ha': { needs: 'writable', waitsFor: 'cluster', procedure: 'haControl' },
   'arm-ha': { needs: 'writable', procedure: 'haControl' },

@@ -27,7 +27,7 @@ export type Action =
   | { readonly kind: 'remove-nodes'; readonly nodes: readonly { readonly nodeId: number; readonly name: string }[] }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
-  | { readonly kind: 'add-link' | 'add-qdevice' | 'edit-conf' | 'open-timeline' };
+  | { readonly kind: 'add-link' | 'add-qdevice' | 'set-up-fencing' | 'edit-conf' | 'open-timeline' };
 
 /** Work that needs someone at the machines. The text of the remedy asks for it. */
 export type ManualTask =

@@ -11,7 +11,7 @@ import {
   type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
 import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
-import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
+import { onlyId, onlyOnXml } from '../../core/pacemaker/written.ts';
 import { findGuest } from '../guest-files.ts';
 import { readJournal } from '../migration/migration-journal.ts';
 import { publishedBy } from '../reports/published-guests.ts';

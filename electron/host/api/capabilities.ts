@@ -32,7 +32,8 @@ export type ProcedureId =
   | 'storage'
   | 'storageEditing'
   | 'haControl'
-  | 'haSetup';
+  | 'haSetup'
+  | 'fencing';
 
 export interface Unavailable {
   /** One or more sentences. */

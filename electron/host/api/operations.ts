@@ -25,6 +25,7 @@ export type OperationKind =
   | 'change-storage'
   | 'download-image'
   | 'keep-running'
+  | 'set-up-fencing'
   | 'wake-node'
   | 'shut-down-cluster'
   | 'finish-change'

@@ -5,6 +5,7 @@ import { commandCalls } from './commands.ts';
 import { confCalls } from './conf.ts';
 import { consoleCalls } from './consoles.ts';
 import { drillCalls } from './drill.ts';
+import { fencingCalls } from './fencing.ts';
 import { fileCalls } from './files.ts';
 import { firewallCalls } from './firewall.ts';
 import { guestCalls } from './guests.ts';
@@ -39,6 +40,7 @@ export const calls: Calls = {
   ...guestCalls,
   ...storageCalls,
   ...haCalls,
+  ...fencingCalls,
   ...drillCalls,
   ...incidentCalls,
   ...captureCalls,

@@ -1,7 +1,7 @@
 /** The calls about high availability (HA). */
 import * as z from 'zod';
 import { byDriver, byFeature, starts, type Calls } from './call.ts';
-import { id, nodeId, nodeName, optionName, presentName, secret } from './schemas.ts';
+import { fenceAgent, fenceDeviceRequest, id, nodeId, presentName } from './schemas.ts';
 
 const resourceName = z
   .string()
@@ -9,8 +9,6 @@ const resourceName = z
     /^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/,
     'is neither a guest such as vm:100 nor a service such as service:nginx',
   );
-
-const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, 'is not a fence agent name such as fence_ipmilan');
 
 const haRequest = z.object({
   names: z.array(resourceName).max(100),
@@ -21,12 +19,7 @@ const haRequest = z.object({
       timeoutS: z.int().min(1).max(999).exactOptional(),
       softdog: z.boolean().exactOptional(),
     }),
-    z.object({
-      kind: z.literal('agent'),
-      agent: fenceAgent,
-      options: z.record(optionName, secret),
-      nodeOptions: z.record(nodeName, z.record(optionName, secret)),
-    }),
+    fenceDeviceRequest,
   ]),
 });
 

@@ -9,6 +9,7 @@ function isAvailable(driver: ClusterDriver, id: ProcedureId): boolean {
   if (id === 'editConf' || id === 'repair') return true;
   if (id === 'networkTest') return driver.lacksNetworkTest !== true;
   if (id === 'qdeviceRemoval') return driver.qdevice !== undefined;
+  if (id === 'fencing') return (driver.fencing ?? driver.haSetup) !== undefined;
   if (id === 'files') return driver.traits.shareFiles;
   return driver[id] !== undefined;
 }

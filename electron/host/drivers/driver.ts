@@ -195,6 +195,12 @@ export interface Features {
     readonly removeFromHa: Starts<'removeFromHa'>;
     readonly setHaRule: Answers<'setHaRule'>;
   };
+  /** Our agent sets up fencing as a part of `haSetup`. */
+  readonly fencing: {
+    readonly fencingNeeds: Answers<'fencingNeeds'>;
+    readonly planFencing: Answers<'planFencing'>;
+    readonly setUpFencing: Starts<'setUpFencing'>;
+  };
 }
 
 interface GuestRecovery {

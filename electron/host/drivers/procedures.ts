@@ -177,16 +177,22 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   },
   haControl: { title: 'Pause HA or clear HA errors', reason: NO_HA, needless: ['corosync'] },
   haSetup: {
-    title: 'Configure HA resources and fencing',
-    reason: 'The app does not edit resources and fence devices that other software manages.',
+    title: 'Configure HA resources',
+    reason: 'The app does not edit resources that other software manages.',
     reasons: { corosync: NO_HA },
     commands: {
       proxmox: 'ha-manager',
-      pcs: 'pcs resource, pcs stonith',
+      pcs: 'pcs resource',
       crm: 'crm configure',
       pacemaker: 'cibadmin',
     },
     needless: ['corosync'],
+  },
+  fencing: {
+    title: 'Set up fencing',
+    reason: 'Proxmox VE fences a node with its watchdog, which needs no setup.',
+    reasons: { corosync: NO_HA },
+    needless: ['proxmox', 'corosync'],
   },
 };
 

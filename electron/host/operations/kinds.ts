@@ -33,6 +33,7 @@ export const KINDS: Readonly<Record<OperationKind, KindRules>> = {
   'apply-conf': { effects: ['files', 'ha'], checksWorkloads: 'trial' },
   'apply-firewall': { checksWorkloads: 'trial' },
   'keep-running': { effects: ['ha'], checksWorkloads: 'end' },
+  'set-up-fencing': { effects: ['ha'], checksWorkloads: 'end' },
   'finish-change': { effects: ['files'], checksWorkloads: 'end', isEmergency: true },
   'wake-node': { checksWorkloads: 'restores' },
   'create-bridge': { checksWorkloads: 'end' },

@@ -12,11 +12,13 @@ import { formFor, isWatchdog, keyOf, WATCHDOG_TIMEOUT, type FencingForm } from '
 import { wayWords } from './ha-words.ts';
 
 /** Asks how a failed node is fenced, and for the fields of that device. */
-const { faults, fields, nodes, ways } = defineProps<{
+const { faults, fields, hint = '', nodes, ways } = defineProps<{
   ways: readonly string[];
   fields: readonly FenceField[];
   nodes: readonly string[];
   faults: Readonly<Record<string, string>>;
+  /** A remark on the chosen method. */
+  hint?: string;
 }>();
 const form = defineModel<FencingForm>({ required: true });
 
@@ -48,7 +50,7 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
 </script>
 
 <template>
-  <Field v-slot="{ id, describedBy }" label="Fencing method" :hint="WAY_HINTS[way] ?? ''">
+  <Field v-slot="{ id, describedBy }" label="Fencing method" :hint="WAY_HINTS[way] ?? hint">
     <SelectInput :id="id" v-model="way" :options="options" :aria-describedby="describedBy" data-testid="ha-fencing" />
   </Field>
   <TextField
@@ -95,8 +97,8 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
     </Fold>
     <Fold text="Why HA needs fencing" :icon="CircleHelp">
       <p class="muted">
-        An unresponsive node may still be running its guests, and two copies of a guest would corrupt its disk. Fencing
-        powers off or reboots the node before its guests are started elsewhere.
+        An unresponsive node may still be running its resources, and two copies would corrupt their data. Fencing
+        powers off or reboots the node before its resources are started elsewhere.
       </p>
     </Fold>
   </div>

@@ -8,6 +8,7 @@ import { useToasts } from '../../shared/stores/toasts.ts';
 import ActionDialog from '../../shared/ui/ActionDialog.vue';
 import { disarmWords } from '../../shared/words/disarm-words.ts';
 import AddToHaDialog from './AddToHaDialog.vue';
+import FenceDevicesDialog from './FenceDevicesDialog.vue';
 import RecoverGuestsDialog from './RecoverGuestsDialog.vue';
 import RuleDialog from './RuleDialog.vue';
 
@@ -29,8 +30,13 @@ async function clear(name: string): Promise<void> {
 </script>
 
 <template>
+  <FenceDevicesDialog
+    v-if="ask.kind === 'fencing' && cluster?.capabilities.procedures.haSetup.unavailable"
+    :cluster-id="clusterId"
+    @close="emit('close')"
+  />
   <AddToHaDialog
-    v-if="ask.kind === 'add' || ask.kind === 'fencing'"
+    v-else-if="ask.kind === 'add' || ask.kind === 'fencing'"
     :cluster-id="clusterId"
     :given="ask.guest"
     :is-fencing-alone="ask.kind === 'fencing'"

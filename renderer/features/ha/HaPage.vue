@@ -85,6 +85,7 @@ const empty = computed(() => {
       };
 });
 
+const canSetUpFencing = computed(() => cluster.capabilities.procedures.fencing.unavailable === undefined);
 const disarming = computed(() => disarmWords(cluster));
 
 /** HA of Proxmox VE takes some rounds of ten seconds for it. */
@@ -180,6 +181,9 @@ const RESET_WORDS = {
       <DialogButton variant="primary" :icon="HeartPulse" data-testid="ha-keep" :dialog="dialogFor('add')">
         Add a guest to HA…
       </DialogButton>
+    </template>
+    <template v-else-if="canSetUpFencing" #action>
+      <DialogButton data-testid="ha-change-fencing" :dialog="dialogFor('fencing')">Set up fencing…</DialogButton>
     </template>
   </EmptyState>
   <div v-else class="ha" data-testid="ha">
@@ -286,7 +290,7 @@ const RESET_WORDS = {
             )
           }}
         </p>
-        <div v-if="state.canChange">
+        <div v-if="canSetUpFencing">
           <DialogButton size="s" data-testid="ha-change-fencing" :dialog="dialogFor('fencing')"
             >Set up fencing…</DialogButton
           >

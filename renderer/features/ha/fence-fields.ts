@@ -1,4 +1,5 @@
 /** The fields of a fence device: their words, and which of them come first. Pure. */
+import { isPowerSwitch } from '../../../agent/core/pacemaker/fencing/fence-agents.ts';
 import { capitalize } from '../../../agent/core/typography.ts';
 import type { FenceParameter } from '../../../electron/host/api.ts';
 
@@ -31,15 +32,12 @@ export const USUAL_PARAMETERS: Readonly<Record<string, readonly FenceParameter[]
   ],
 };
 
-/** These cut no power, or need more than one device for each node. They are left to the command. */
-const NO_POWER_SWITCH = /^fence_(ack_manual|compute|dummy|evacuate|heuristics_.*|kdump|mpath|scsi)$/;
-
 /** The lab's agent comes first, then the usual ones, then the others that all nodes have. */
 export const offeredAgents = (installed: readonly string[]): string[] => [
   ...new Set([
     ...installed.filter((agent) => agent === LAB_AGENT),
     ...Object.keys(USUAL_PARAMETERS),
-    ...installed.filter((agent) => !NO_POWER_SWITCH.test(agent)),
+    ...installed.filter(isPowerSwitch),
   ]),
 ];
 

@@ -1,10 +1,11 @@
 /** The state of the dialog that sets up HA: its step, the typed fencing, and the plan for it. */
 import { computed, ref, shallowRef, watch, type Ref } from 'vue';
-import type { FenceParameter, FencingRequest, HaPlan, HaRequest } from '../../../electron/host/api.ts';
+import type { FencingRequest, HaPlan, HaRequest } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';
-import { fieldsOf, LAB_AGENT, offeredAgents, USUAL_PARAMETERS } from './fence-fields.ts';
-import { faultsOf, fencingOf, formFor, isAgent, withoutSecrets, type FencingForm } from './fencing-form.ts';
+import { LAB_AGENT, offeredAgents } from './fence-fields.ts';
+import { fencingOf, formFor, withoutSecrets, type FencingForm } from './fencing-form.ts';
+import { useFencingForm } from './use-fencing-form.ts';
 
 export type Step = 'fencing' | 'storage' | 'confirm';
 
@@ -18,17 +19,13 @@ const stepOf = ({ id }: HaPlan['checks'][number]): Step =>
 export function useSetUp(clusterId: string, names: Ref<readonly string[] | null>, nodes: Ref<readonly string[]>) {
   const steps: readonly Step[] = names.value?.length === 0 ? ['fencing', 'confirm'] : ['fencing', 'storage', 'confirm'];
   const step = ref<Step>('fencing');
-  const form = shallowRef(formFor('choose'));
+  const { describing, faults, fields, form, validate } = useFencingForm(nodes, (agent) =>
+    backend.fenceParameters(clusterId, agent),
+  );
   const ways = shallowRef<readonly string[]>([]);
-  const parameters = shallowRef<readonly FenceParameter[]>([]);
   const planned = shallowRef<{ readonly request: HaRequest; readonly plan: HaPlan } | null>(null);
-  /** The person has pressed Next with these entries, so their faults may be shown. */
-  const isSubmitted = ref(false);
   const planning = useCall();
-  const describing = useCall();
 
-  const fields = computed(() => fieldsOf(parameters.value, form.value.isSeparate));
-  const faults = computed(() => (isSubmitted.value ? faultsOf(form.value, fields.value, nodes.value) : {}));
   const checksOf = (wanted: Step) => planned.value?.plan.checks.filter((check) => stepOf(check) === wanted) ?? [];
   const failuresOf = (wanted: Step) => checksOf(wanted).filter(({ state }) => state === 'fail');
 
@@ -60,17 +57,6 @@ export function useSetUp(clusterId: string, names: Ref<readonly string[] | null>
   const planAgain = (): Promise<void> => plan(planned.value?.request.fencing ?? null);
   watch(() => names.value?.join(), planAgain, { immediate: true });
 
-  watch(
-    () => form.value.way,
-    (way) => {
-      isSubmitted.value = false;
-      parameters.value = [];
-      return describing.runLatest(async () => {
-        const found = isAgent(way) ? await backend.fenceParameters(clusterId, way) : null;
-        if (way === form.value.way) parameters.value = found ?? USUAL_PARAMETERS[way] ?? [];
-      });
-    },
-  );
   const submitted = shallowRef<FencingForm | null>(null);
   /** Why the cluster refuses the entries as they are now. */
   const refusals = computed(() => (submitted.value === form.value ? failuresOf('fencing') : []));
@@ -78,8 +64,7 @@ export function useSetUp(clusterId: string, names: Ref<readonly string[] | null>
   async function next(): Promise<void> {
     if (step.value === 'fencing') {
       const entered = form.value;
-      isSubmitted.value = true;
-      if (Object.keys(faults.value).length > 0) return;
+      if (!validate()) return;
       drafts.set(clusterId, withoutSecrets(entered, fields.value));
       const fencing = fencingOf(entered, fields.value, nodes.value);
       if (fencing !== null || planned.value?.request.fencing !== null || planning.error.value !== null)

@@ -48,6 +48,8 @@ function run(effect: Effect): unknown {
       return dialogs.open({ kind: 'addresses', clusterId, link: null });
     case 'add-qdevice':
       return dialogs.open({ kind: 'add-qdevice', clusterId });
+    case 'set-up-fencing':
+      return dialogs.open({ kind: 'ha', clusterId, ask: { kind: 'fencing', guest: null } });
     case 'review-set-aside':
       return reviewSetAside(effect.id);
     case 'edit-conf':

@@ -30,6 +30,7 @@ export function findAttempt({ id, members }: ClusterView, effect: Effect): Attem
     return { action: effect.kind, id: members.find(({ nodeId }) => nodeId === effect.nodeId)?.hostId ?? id };
   if (effect.kind === 'separate-node') return { action: effect.kind, id, nodeId: effect.nodeId };
   if (effect.kind === 'remove-nodes') return { action: 'remove-node', id };
+  if (effect.kind === 'set-up-fencing') return { action: effect.kind, id };
   if (effect.kind === 'add-link') return { action: 'change-links', id };
   return effect.kind === 'add-qdevice' || effect.kind === 'recover-guests' ? { action: effect.kind, id } : null;
 }
@@ -61,6 +62,8 @@ function offerAction(action: Extract<Effect, Action>, { hosts }: PageState, clus
       return capabilities.changeLive ? change('Add a link…') : editConf;
     case 'add-qdevice':
       return change('Add a QDevice…', capabilities.changeQDevice);
+    case 'set-up-fencing':
+      return change('Set up fencing…', capabilities.procedures.fencing.unavailable === undefined);
     case 'review-set-aside':
       return { text: 'Review files…', changes: false, does: action };
     case 'edit-conf':

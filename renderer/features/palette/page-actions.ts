@@ -130,12 +130,8 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
         dialogs.open({ kind: 'guests', clusterId, ask: { kind: 'backup-job', job: null } }),
       ),
     ),
-    ...procedureEntries(
-      cluster,
-      'haSetup',
-      item('set-up-ha', 'Add a guest to HA…', HeartPulse, ha('add')),
-      item('set-up-ha', 'Set up fencing…', ShieldAlert, ha('fencing')),
-    ),
+    ...procedureEntries(cluster, 'haSetup', item('set-up-ha', 'Add a guest to HA…', HeartPulse, ha('add'))),
+    ...procedureEntries(cluster, 'fencing', item('set-up-fencing', 'Set up fencing…', ShieldAlert, ha('fencing'))),
     ...procedureEntries(
       cluster,
       'bridges',

@@ -9,7 +9,7 @@ import type { HaQuestion, OpenDialog } from './dialog-kinds.ts';
 
 const HA_ACTIONS: Readonly<Record<HaQuestion['kind'], Action>> = {
   add: 'set-up-ha',
-  fencing: 'set-up-ha',
+  fencing: 'set-up-fencing',
   remove: 'set-up-ha',
   rule: 'set-up-ha',
   pause: 'disarm-ha',

@@ -130,5 +130,6 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   },
   storageEditing: action(inPalette('Add storage'), dialog(/^Add storage/)),
   haControl: action(inPalette('disarm', /Disarm HA|Put HA into maintenance mode/), dialog(/^(Disarm HA|Put HA into)/)),
-  haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
+  haSetup: action(inPalette('Add a guest to HA'), dialog(/^Add .* to HA/)),
+  fencing: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
 };

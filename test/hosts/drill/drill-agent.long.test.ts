@@ -1,6 +1,6 @@
 /** Failure drills on our agent with Corosync and HA. */
 import assert from 'node:assert/strict';
-import { serviceId } from '../../../agent/pacemaker/written.ts';
+import { serviceId } from '../../../agent/core/pacemaker/written.ts';
 import { FENCE_AGENT, PREPARE_AGENTS } from '../../power-cuts/pacemaker-target.ts';
 import { writeUnit } from '../../power-cuts/pacemaker-workloads.ts';
 import { COROSYNC_PACKAGES } from '../agent-target.ts';

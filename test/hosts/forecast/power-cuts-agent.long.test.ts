@@ -1,6 +1,6 @@
 /** The promises of the app about our agent with HA, against what the loss of a node then does. */
 import assert from 'node:assert/strict';
-import { serviceId, deviceId } from '../../../agent/pacemaker/written.ts';
+import { serviceId, deviceId } from '../../../agent/core/pacemaker/written.ts';
 import { writeFile } from '../../broken-states/fault.ts';
 import { PREPARE_NODE } from '../../broken-states/restore.ts';
 import { BASE_CIB, FENCE_AGENT, PACEMAKER_CHOICES } from '../../power-cuts/pacemaker-target.ts';

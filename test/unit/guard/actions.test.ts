@@ -52,6 +52,7 @@ const BLOCKED_BY: Readonly<Record<Action, readonly Obstacle[] | 'its host'>> = {
   'edit-guests': ['files'],
   'edit-backup-jobs': ['files'],
   'set-up-ha': ['change', 'files'],
+  'set-up-fencing': ['change', 'quorum'],
   'clear-ha-error': ['files'],
   'disarm-ha': ['change', 'files'],
   'arm-ha': ['files'],

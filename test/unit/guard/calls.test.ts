@@ -16,6 +16,7 @@ const CHANGE_NO_NODE = `
   eventLog exportCommandLog fenceParameters fileHistory fileVersion firewall forecastFailure forgetSecrets giveSecret guestBackups
   guestDetails guestMaterial guests haState hostGuests incidents labCut labCutLink labHeal labKill labReplaceKey labStart leaveDemo leftovers
   linesAround linkHistory linkPairs listMonitoringKeys listPage logLines machines markCluster markOff monitoringKeyScript
+  fencingNeeds hostFenceAgents hostFenceParameters planFencing
   nodeInterfaces nodeSoftware offerOtherNodes openCapture
   openConf openConsole openGuestConsole openGuestScreen planAddressChange planApplyCommands planAgentUpgrade planBridge planConf planCreation planDrill planHa
   planLiveChange planMove planQDevice planQDeviceRemoval planRemoval planRename planRepair planRolling planSeparation planShutdown planWake

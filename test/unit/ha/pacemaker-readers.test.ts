@@ -14,7 +14,7 @@ import {
   pairXml,
   preferXml,
   serviceXml,
-} from '../../../agent/pacemaker/written.ts';
+} from '../../../agent/core/pacemaker/written.ts';
 
 const fixture = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/pacemaker', name), 'utf8');

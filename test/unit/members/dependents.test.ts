@@ -15,7 +15,7 @@ import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import type { PublishedLock } from '../../../agent/guests/reports/published-guests.ts';
 import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
 import type { HaNode, HaResource } from '../../../agent/core/pacemaker/ha-state.ts';
-import { deviceXml, guestXml } from '../../../agent/pacemaker/written.ts';
+import { deviceXml, guestXml } from '../../../agent/core/pacemaker/written.ts';
 import { err, ok, type Result } from '../../../agent/core/result.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 

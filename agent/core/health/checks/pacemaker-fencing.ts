@@ -23,6 +23,8 @@ import {
   SHOW_STATUS,
 } from './pacemaker-words.ts';
 
+const SET_UP_FENCING = { kind: 'set-up-fencing' } as const;
+
 /** Returns the change of the fence devices that lets them fence all these nodes, or null if there is none. */
 function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Remedy | null {
   const uncovered = nodes.flatMap((name) => {
@@ -177,6 +179,7 @@ function findUnfenceable(cluster: PacemakerCluster): Finding[] {
     (hasBadLevels ? levels : null) ?? {
       text: hasNone ? 'Configure a fence device for every node, and test it.' : text,
       command: `stonith_admin --list ${quote(names[0] ?? '')}`,
+      ...(!lacksSbd && unusable.length === 0 && { action: SET_UP_FENCING }),
     };
   return [
     reportFault(pacemakerFault('node-unfenceable'), {
@@ -336,7 +339,7 @@ export function checkFencing(cluster: PacemakerCluster): Finding[] {
           message:
             'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.',
           evidence: [{ node: nameOf(status.dc ?? ''), text: `${property} is false. Resources: ${resources}.` }],
-          remedy: enableFencing(cluster, property) ?? { text: setUp, command: SHOW_STATUS },
+          remedy: enableFencing(cluster, property) ?? { text: setUp, command: SHOW_STATUS, action: SET_UP_FENCING },
         }),
       ];
   // Without resources, nothing depends on fencing yet.

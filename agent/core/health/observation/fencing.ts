@@ -28,7 +28,7 @@ export function sbdSetupOf(observation: Observation): SbdSetup | null {
 }
 
 /** pcmk_delay_base may name a delay for each node: `node1:1s;node2:5s`. The other nodes get none. */
-function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>) {
+export function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>) {
   const base = options['pcmk_delay_base'] ?? options['delay'] ?? '0';
   const delays = base.split(/[;\s]+/).map((part) => intervalSecondsOf(part.replace(/.*:/, '')) ?? 0);
   const mostDelayS = intervalSecondsOf(options['pcmk_delay_max']) || Math.max(...delays);

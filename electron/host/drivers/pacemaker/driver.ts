@@ -11,6 +11,7 @@ import { checkArming, setMaintenanceMode } from '../adopted/maintenance-mode.ts'
 import { renameWith } from '../adopted/rename.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
+import { fencingSetup } from './fence-devices/set-up.ts';
 import { askPacemakerHa, clearHaError, NO_HA, readHaPage } from './ha.ts';
 import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
 import { pcsQDevicePlanners } from './pcs/qdevice.ts';
@@ -60,6 +61,7 @@ export const pacemakerDriver: ClusterDriver = {
       await setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused);
     },
   },
+  fencing: fencingSetup,
   shutdown: { kind: 'pacemaker' },
   drill: true,
   rolling: {

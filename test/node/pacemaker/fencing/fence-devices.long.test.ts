@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -13,34 +13,17 @@ import { readFencing } from '../../../../agent/changes/ha/typed-fencing.ts';
 import { lengthenWait, setWait } from '../../../../agent/changes/ha/watchdog-wait.ts';
 import { until } from '../../../../agent/os/wait.ts';
 import { askDevice, deviceTrier, fenceParameters } from '../../../../agent/pacemaker/fencing/ask-device.ts';
-import { fencingOfNewNode } from '../../../../agent/pacemaker/fencing/node-devices.ts';
+import { fencingOfNewNode } from '../../../../agent/core/pacemaker/fencing/node-devices.ts';
 import { fencingTimes } from '../../../../agent/core/conf/watchdogs/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../../../agent/pacemaker/run-command.ts';
-import { deviceXml } from '../../../../agent/pacemaker/written.ts';
+import { deviceXml } from '../../../../agent/core/pacemaker/written.ts';
 import { fieldsOf, USUAL_PARAMETERS } from '../../../../renderer/features/ha/fence-fields.ts';
 import { confOf } from '../../../unit/ha/sbd-cluster.ts';
 import { whyNoNamespaces } from '../../namespaces.ts';
+import { writeIpmiSim } from './ipmi-sim.ts';
 
 const PASSWORD = "s<ec&'t";
-
-/** ipmi_lan(5). The machine behind the controller is a file that holds its power state. */
-const lanConf = (address: string, folder: string): string => `name "${address}"
-set_working_mc 0x20
-startlan 1
-  addr ${address} 623
-  priv_limit admin
-  allowed_auths_admin md5
-  guid a123456789abcdefa123456789abcdef
-endlan
-chassis_control "${folder}/chassis ${folder}/${address}.power"
-user 2 true "admin" "${PASSWORD}" admin 10 md5
-`;
-const CHASSIS = `#!/bin/sh
-if [ "$2" = get ]; then echo "power:$(cat "$1")"; elif [ "$3" = power ]; then echo "$4" > "$1"; fi
-`;
-/** ipmi_sim_cmd(5) */
-const COMMANDS = 'mc_setbmc 0x20\nmc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02\nmc_enable 0x20\n';
 
 function suite(): void {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-ipmi-'));
@@ -60,13 +43,15 @@ function suite(): void {
     execFileSync('ip', ['link', 'set', 'lo', 'up']);
     process.env['CIB_file'] = join(folder, 'cib.xml');
     writeFileSync(join(folder, 'cib.xml'), await runToolWell('cibadmin', ['--empty']));
-    writeFileSync(join(folder, 'chassis'), CHASSIS, { mode: 0o755 });
     for (const address of addresses) {
-      writeFileSync(join(folder, `${address}.power`), '1');
-      writeFileSync(join(folder, address), lanConf(address, folder));
-      writeFileSync(join(folder, `${address}.emu`), COMMANDS);
-      const args = ['-n', '-p', '-c', join(folder, address), '-f', join(folder, `${address}.emu`), '-s', folder];
-      spawn('ipmi_sim', args, { stdio: 'ignore' }).unref();
+      const own = join(folder, address);
+      mkdirSync(own);
+      const [program, ...args] = writeIpmiSim(own, address, PASSWORD);
+      // The last request is the power state.
+      watch(join(own, 'requests'), () =>
+        writeFileSync(join(own, 'power'), readFileSync(join(own, 'requests'), 'utf8').trim().slice(-1)),
+      ).unref();
+      spawn(program, args, { stdio: 'ignore' }).unref();
     }
     for (const ip of addresses) {
       const isOn = async (): Promise<boolean> =>

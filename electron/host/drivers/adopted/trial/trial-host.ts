@@ -24,6 +24,7 @@ import {
   TIMERS_SHELL,
   TRIAL_DIRECTORY,
 } from '../../../node-scripts/scripts.ts';
+import type { Member } from '../../../read-host/ask-members.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { unlessSilent } from '../../../ssh/silence.ts';
 import { formatNote } from '../../../task-log/change-notes.ts';
@@ -123,6 +124,11 @@ export class TrialHost {
     this.nodeId = nodeId;
     this.#ssh = ssh;
     this.#seen = seen;
+  }
+
+  /** For the questions of read-host/, which need the exit code of a command. */
+  get member(): Member {
+    return { name: this.name, ssh: this.#ssh };
   }
 
   /** Notes what runs on the node, and starts its rollback timer. Rejects with why not; nothing is left there then. */

@@ -1,6 +1,6 @@
 /** Finds the fence devices of a node in Pacemaker's configuration. Pure: the caller brings the function that asks a device. */
-import type { Result } from '../../core/result.ts';
-import { fenceDevices, isDevice, type Configuration, type Primitive } from '../../core/pacemaker/configuration.ts';
+import type { Result } from '../../result.ts';
+import { fenceDevices, isDevice, type Configuration, type Primitive } from '../configuration.ts';
 import { deviceId, type WrittenDevice } from '../written.ts';
 import { givenOptions, layered, splitPlug } from './device-options.ts';
 
@@ -42,7 +42,7 @@ function newDeviceFor(configuration: Configuration, node: string): WrittenDevice
 export type TryDevice = (device: WrittenDevice) => Promise<Result<unknown, string>>;
 
 /** A device as Pacemaker calls it for this node, once for each plug. A plug of its own wins (make_args in lib/fencing/st_actions.c). */
-function callsFor({ agent, options: stored }: Primitive, node: string): WrittenDevice[] {
+export function callsFor({ agent, options: stored }: Primitive, node: string): WrittenDevice[] {
   const options = Object.fromEntries([...stored].filter(([name]) => !name.startsWith('pcmk_')));
   const [, plugs] =
     (stored.get('pcmk_host_map') ?? '')

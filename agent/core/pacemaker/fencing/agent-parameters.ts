@@ -1,5 +1,5 @@
 /** Reads from the metadata of a fence agent (Fence Agent API) which parameters a person may give it. Pure. */
-import { allIn, childOf, readXml, valueOf } from '../../core/pacemaker/xml.ts';
+import { allIn, childOf, readXml, valueOf } from '../xml.ts';
 
 export interface FenceParameter {
   readonly name: string;
@@ -24,7 +24,7 @@ const KINDS: Readonly<Record<string, FenceParameter['kind']>> = {
 };
 
 /** The metadata does not mark secrets, so their names have to tell. */
-const isSecret = (name: string): boolean =>
+export const isSecret = (name: string): boolean =>
   /passw|secret|token|community|_kg$|key$/.test(name) && !/(script|file|path)$/.test(name);
 
 /** Throws a sentence when the metadata is no XML. */

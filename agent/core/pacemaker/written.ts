@@ -1,6 +1,6 @@
 /** Makes the XML that Ringmaster writes into Pacemaker's configuration. Pure. */
 import { storedOptions } from './fencing/device-options.ts';
-import { escaped } from '../core/pacemaker/xml.ts';
+import { escaped } from './xml.ts';
 
 export interface GuestResource {
   readonly kind: 'vm' | 'ct';

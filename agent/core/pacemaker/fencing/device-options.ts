@@ -1,5 +1,5 @@
 /** Translates between the options of a fence device as a person gives them, and as Pacemaker stores them. Pure. */
-import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 
 type Options = Readonly<Record<string, string>>;
 

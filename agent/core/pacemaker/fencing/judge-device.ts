@@ -2,7 +2,7 @@
  * Decides from the answers of a fence device whether it can fence its node. A device that controls another machine would fence
  * that machine, and Pacemaker would take the failed node for dead. Pure.
  */
-import { err, ok, type Result } from '../../core/result.ts';
+import { err, ok, type Result } from '../../result.ts';
 import { splitPlug } from './device-options.ts';
 
 /** A machine that a device can switch, as it lists them. */
@@ -28,6 +28,8 @@ export interface TriedDevice {
   readonly answer: DeviceAnswer;
   /** The address of the node's own management controller, as the node itself reads it; null when it cannot. */
   readonly ownController: string | null;
+  /** The node is unreachable, so its device may rightly report it as off. */
+  readonly mayBeOff?: boolean;
 }
 
 /** The addresses of a device: `ip` today, `ipaddr` in older agents. */
@@ -39,13 +41,13 @@ const isSame = (one: string, other: string): boolean =>
 
 /** Returns a sentence that shows that the device belongs to its node, or the reason why it cannot be used. */
 export function judgeDevice(
-  { answer, node, options, ownController }: TriedDevice,
+  { answer, mayBeOff = false, node, options, ownController }: TriedDevice,
   nodes: readonly string[],
 ): Result<string, string> {
   const { plug, plugs, power, trouble } = answer;
   const address = addressIn(options);
   if (power === null) return err(`the device that fences ${node} is not responding: ${trouble}`);
-  if (power === 'off')
+  if (power === 'off' && !mayBeOff)
     return err(`the device reports ${node} as off although it is running: it would fence a different machine`);
   if (ownController !== null && address !== null && /^[0-9.]+$/.test(address)) {
     if (ownController !== address)
@@ -65,7 +67,7 @@ export function judgeDevice(
   return ok(
     names.some((name) => isSame(name, node))
       ? `the name of the machine that it controls matches ${node}`
-      : 'the device reports that the machine is powered on, but does not report its name',
+      : `the device reports that the machine is powered ${power}, but does not report its name`,
   );
 }
 
@@ -74,7 +76,7 @@ type Device = Pick<TriedDevice, 'answer' | 'node' | 'options'>;
 /** Finds two nodes with the same device: the device would fence one of them instead of the other. */
 export function sharedDevice(devices: readonly Device[]): string | null {
   for (const [index, device] of devices.entries()) {
-    const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
+    const former = devices.slice(0, index).find((one) => one.node !== device.node && isSameMachine(one, device));
     if (former !== undefined)
       return `the fence devices of ${former.node} and ${device.node} control the same machine: each node needs a device that fences only that node`;
   }
