@@ -19,9 +19,11 @@ import { join } from 'node:path';
 import { setValue } from '../../agent/core/conf/index.ts';
 import { suggestAlgorithm, withQDevice } from '../../agent/core/conf/qdevice-edits.ts';
 import { until } from '../../agent/os/wait.ts';
+import { stopUnit } from '../broken-states/fault.ts';
 import { debianOfRun, type Debian } from './lab/base-root.ts';
 import { HostLab } from './lab/host-lab.ts';
 import { DISABLE, type Host } from './lab/host.ts';
+import { setEnabled } from './matrix-hosts.ts';
 import { FIRST_CIB, FIRST_KEYS, PASSWORD, provideClusterFiles } from './pcs-setup.ts';
 import { PowerSwitch } from './power-switch.ts';
 import { LOG_ALL_STOPPED } from './resource-log.ts';
@@ -68,6 +70,12 @@ systemctl enable --quiet --now corosync pacemaker`;
 const START_PCSD = `echo hacluster:${PASSWORD} | chpasswd
 systemctl start pcsd || systemctl start pcsd || { journalctl -n 30 -u pcsd -u pcsd-ruby; exit 1; }
 timeout 60 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
+
+/** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
+export const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}
+${setEnabled('pcsd pcsd-ruby', false)}
+rm /var/lib/pcsd/known-hosts
+sed -i /cluster_uuid/d /etc/corosync/corosync.conf`;
 
 /** Each of pcsd's ten workers takes a second of processor time at every start. With a single one, some requests hang for a minute. */
 const FEWER_WORKERS = 'PCSD_WORKER_COUNT=3\n';

@@ -22,6 +22,8 @@ export interface Sight {
   readonly missing: readonly string[];
   /** The workloads that run on two nodes. */
   readonly runningTwice: readonly string[];
+  /** The nodes beside the victim that were fenced. */
+  readonly fencedOthers?: readonly string[];
 }
 
 /** `isBlocked`: the block is still needed. */
@@ -50,12 +52,16 @@ function describeWayOut({ measured, plan, request: { fault } }: Drill): string {
   const advice = measured.surprises.some(({ kind }) => kind === 'fencing-failed')
     ? ' Then fix the fence device, and repeat the drill.'
     : '';
+  // The other node of a pair has quorum too, and the end of the block does not cancel a fencing that waits for its delay.
+  if (fault.kind === 'isolate' && plan.before.votes.needed === 1)
+    return `${victim} has kept quorum, so it may fence the other node and take over the workloads. If a node does not rejoin, follow Repair.${advice}`;
   return fault.kind === 'power'
     ? `HA recovers nothing until ${victim} is fenced or back. Power it on and start its cluster services, or leave it off and follow Repair.${advice}`
     : `Without the block, ${victim} rejoins and HA starts the workloads again. If it does not, follow Repair.${advice}`;
 }
 
-export function evaluateDrill(drill: Drill, { elapsedS, hasAllLogs, missing, runningTwice }: Sight): Decision {
+export function evaluateDrill(drill: Drill, sight: Sight): Decision {
+  const { elapsedS, fencedOthers = [], hasAllLogs, missing, runningTwice } = sight;
   const { measured, plan, request } = drill;
   const victim = victimOf(request.fault);
   const fail = (...reasons: string[]): Decision => ({
@@ -69,7 +75,8 @@ export function evaluateDrill(drill: Drill, { elapsedS, hasAllLogs, missing, run
       : [];
   });
   const twice = runningTwice.map((name) => `${name} ran on two nodes at once.`);
-  const surprises = [...twice, ...measured.surprises.map(({ text }) => text), ...late];
+  const fenced = fencedOthers.map((name) => `${name} was fenced, although it should have stayed a member.`);
+  const surprises = [...twice, ...fenced, ...measured.surprises.map(({ text }) => text), ...late];
   if (surprises.length > 0) return fail(...surprises);
 
   // Nobody must cut the power while the app could not measure what follows.

@@ -7,6 +7,7 @@ import type { Facts } from '../health/cluster/facts.ts';
 import { findPacemaker } from '../health/cluster/pacemaker.ts';
 import { forecastMembership } from '../health/forecast/membership.ts';
 import type { Fault } from './drill.ts';
+import { decideRace } from './fence-race.ts';
 
 const CUT_POWER = 'Cut its power instead.';
 
@@ -40,10 +41,14 @@ function listPacemakerHazards(facts: Facts, victim: string): string[] {
       ];
 }
 
-/** An isolated node still reaches the fence devices, so nothing may allow it to use them. */
+/** Null unless the isolated node keeps quorum too. */
+export const findRace = (facts: Facts, conf: string, victim: string): ReturnType<typeof decideRace> | null =>
+  keepsQuorumAlone(facts, victim) ? decideRace(facts, conf, victim) : null;
+
+/** An isolated node still reaches the fence devices, so nothing may allow it to use them first. */
 export function listIsolationHazards(facts: Facts, conf: string, victim: string): string[] {
-  if (keepsQuorumAlone(facts, victim))
-    return [`${victim} would keep quorum too, so either side could fence the other. ${CUT_POWER}`];
+  const race = findRace(facts, conf, victim);
+  if (race?.ok === false) return [race.error];
   const { device, waitForAll } = modelOf(conf).quorum;
   // qdevice_net_algo_lms_disconnected in qdevice-net-algo-lms.c.
   if (device?.algorithm === 'lms' && waitForAll)

@@ -13,7 +13,7 @@ import { clusterFencingOf } from '../health/observation/fencing.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { enginePorts } from '../probe/plan.ts';
 import { describeFault, victimOf, type Block, type DrillPlan, type DrillRequest, type Fault } from './drill.ts';
-import { listIsolationHazards, listLoggingGaps } from './hazards.ts';
+import { findRace, listIsolationHazards, listLoggingGaps } from './hazards.ts';
 import { listBusyWorkloads, listRunningWorkloads } from './workloads.ts';
 
 /** A link or the QDevice stays blocked at least this long. The QDevice client needs up to half of it to notice. */
@@ -27,7 +27,8 @@ const readConf = ({ hosts }: Facts): string =>
   hosts.flatMap(({ isLive, observation }) => (isLive && valueOf(observation.diskConf)) || [])[0] ?? '';
 
 /** Throws a sentence for a node, link or QDevice that the cluster does not have. */
-export function toLoss({ links = [], nodes, quorum }: ClusterFacts, fault: Fault): Loss {
+export function toLoss(cluster: ClusterFacts, fault: Fault): Loss {
+  const { links = [], nodes, quorum } = cluster;
   const all = nodes.map(({ nodeId }) => nodeId);
   if (fault.kind === 'qdevice') {
     if (quorum.witness === undefined) throw new Error('The cluster has no QDevice.');
@@ -37,7 +38,12 @@ export function toLoss({ links = [], nodes, quorum }: ClusterFacts, fault: Fault
   if (chosen.length === 0) throw new Error(`The cluster has no node ${fault.node}.`);
   if (fault.kind === 'power') return { nodeIds: chosen };
   const onLinks = (some: readonly number[]) => chosen.flatMap((nodeId) => some.map((link) => ({ nodeId, link })));
-  if (fault.kind === 'isolate') return { nodeIds: [], ports: onLinks(links), withoutQDevice: chosen };
+  if (fault.kind === 'isolate') {
+    const loss = { nodeIds: [], ports: onLinks(links), withoutQDevice: chosen };
+    // Both of two nodes may keep quorum. The drill starts only if the fencing decides against the isolated one (fence-race.ts).
+    const counted = { isQuorate: forecastMembership(cluster, { nodeIds: chosen }).quorate, cutOff: chosen };
+    return nodes.length === 2 && quorum.witness === undefined ? { ...loss, counted } : loss;
+  }
   if (!links.includes(fault.link)) throw new Error(`The cluster has no link ${fault.link}.`);
   return { nodeIds: [], ports: onLinks([fault.link]) };
 }
@@ -62,7 +68,7 @@ function planBlocks(facts: Facts, { ports = [], withoutQDevice = [] }: Loss): Bl
 
 /** The steps of the editor's failure timeline, for the loss of this node. */
 function forecastSteps(facts: Facts, victim: string, hasInterruptions: boolean): { steps: Steps; basis: string[] } {
-  const fencing = clusterFencingOf(facts.hosts.filter(({ isLive }) => isLive));
+  const fencing = clusterFencingOf(facts.hosts.filter(({ isLive }) => isLive), victim);
   const confFacts = { running: null, dialect: 'corosync3', hasTree: false, pacemaker: false } as const;
   const timeline = buildTimeline(readConf(facts), { ...confFacts, ...(fencing && { fencing }) });
   const general = timeline?.steps.find(({ id }) => id === 'restart')?.after?.latestS ?? 0;
@@ -141,6 +147,7 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
     .toSorted((a, b) => (b.freeMemory ?? 0) - (a.freeMemory ?? 0));
   const ofVictim = facts.nodes.find(({ name }) => name === victim)?.host?.observation;
   const when = (isTrue: boolean, sentence: string): string[] => (isTrue ? [sentence] : []);
+  const race = fault.kind === 'isolate' ? findRace(facts, readConf(facts), fault.node) : null;
   const busy = listBusyWorkloads(facts);
   const refusals = [
     ...scene.obstacles,
@@ -175,6 +182,7 @@ export function planDrill(scene: DrillScene, { fault, guests: consent }: DrillRe
     refusals: [...new Set(refusals)],
     warnings: [
       ...scene.warnings,
+      ...(race?.ok === true ? [race.value] : []),
       ...groupByReason(effects.filter(({ reason, to }) => reason && to.length > 0)).map(
         ([reason, names]) => `${names}: ${reason}`,
       ),

@@ -51,6 +51,12 @@ export function describeVictim({ measured: { failure }, request }: Drill, facts:
   return fencing?.outcome === 'down' ? [describeEvent(fencing), describeBoot(fencing)] : [];
 }
 
+/** The other nodes that were fenced since the failure. Only the victim may know of that, and the drill does not read its log. */
+export function listFencedOthers({ measured: { failure }, request }: Drill, facts: Facts): string[] {
+  const fenced = listFencings(facts).filter(({ atMs }) => failure !== null && atMs > failure.atMs);
+  return [...new Set(fenced.map(({ node }) => node))].filter((node) => node !== victimOf(request.fault));
+}
+
 /** The workloads that ran on the victim before the drill, and do not have that role there now. */
 export function listAway({ plan, request }: Drill, running: readonly DrillWorkload[]): string[] {
   const victim = victimOf(request.fault) ?? '';

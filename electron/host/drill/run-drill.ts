@@ -5,7 +5,7 @@ import { listAffected, victimOf, type Drill, type DrillOutcome } from '../../../
 import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { blockScript, markScript, passScript, UNBLOCK_SCRIPT } from '../../../agent/core/drill/scripts.ts';
-import { describeVictim, listAway, listMissing, listRunningWorkloads } from '../../../agent/core/drill/workloads.ts';
+import { describeVictim, listAway, listFencedOthers, listMissing, listRunningWorkloads } from '../../../agent/core/drill/workloads.ts';
 import { findDoubleStarts } from '../../../agent/core/health/cluster/workloads.ts';
 import { fullSentence } from '../../../agent/core/procedure.ts';
 import { messageOf } from '../../../agent/core/result.ts';
@@ -142,6 +142,7 @@ async function follow(ports: DrillPorts, begun: Drill, running: Running, signal:
       hasAllLogs,
       missing: fresh === null ? ['Waiting for the state of the nodes.'] : listMissing(drill, fresh.facts),
       runningTwice: facts === undefined ? [] : findDoubleStarts(facts).map(({ id }) => id),
+      fencedOthers: facts === undefined ? [] : listFencedOthers(drill, facts),
     };
     const seen = { measured: measured ?? drill.measured, outages: outages?.() ?? [] };
     const decision = evaluateDrill({ ...drill, ...seen }, sight);

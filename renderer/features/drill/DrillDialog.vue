@@ -41,7 +41,9 @@ const GUEST_CHOICES = [
   { value: 'shut-down', text: 'Shut them down first' },
 ] as const;
 
-const chosen = ref(first === null ? (options[0]?.value ?? '') : describeFault(first));
+/** The fencing delay of two nodes usually favors the first, which therefore cannot be isolated. */
+const usual = options[nodes.length === 2 && cluster?.quorum.witness === undefined ? 1 : 0];
+const chosen = ref(first === null ? (usual?.value ?? '') : describeFault(first));
 const guests = ref<(typeof GUEST_CHOICES)[number]['value']>('none');
 const service = ref('');
 const typed = ref('');

@@ -1,13 +1,9 @@
 /** Failure drills on a cluster that pcs created. */
-import { stopUnit } from '../../broken-states/fault.ts';
 import { PRIVATE_NETWORKS } from '../lab/rack.ts';
 import { setEnabled } from '../matrix-hosts.ts';
-import { PcsCluster } from '../pcs-cluster.ts';
+import { PcsCluster, REMOVE_PCSD } from '../pcs-cluster.ts';
 import { toPcsTarget } from '../pcs-target.ts';
 import { addQDevice, CASES_WITH_DEVICE, describeDrills } from './drill-suite.ts';
-
-/** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
-const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}\nrm /var/lib/pcsd/known-hosts`;
 
 describeDrills('pcs', ['refusals', ...CASES_WITH_DEVICE], async () => {
   const cluster = await PcsCluster.up();

@@ -1,19 +1,11 @@
 /** The promises of the app about a cluster that pcs created, against what the loss of a node then does. */
-import { stopUnit } from '../../broken-states/fault.ts';
 import { PREPARE_NODE } from '../../broken-states/restore.ts';
 import { BASE_CIB, FENCE_AGENT, PACEMAKER_CHOICES } from '../../power-cuts/pacemaker-target.ts';
 import { PREPARE_AGENTS, toPacemakerTarget } from '../../power-cuts/pacemaker-target.ts';
 import { describePowerCuts } from '../../power-cuts/suite.ts';
 import type { Target } from '../../power-cuts/target.ts';
-import { setEnabled } from '../matrix-hosts.ts';
-import { PcsCluster } from '../pcs-cluster.ts';
+import { PcsCluster, REMOVE_PCSD } from '../pcs-cluster.ts';
 import { FIRST_CIB } from '../pcs-setup.ts';
-
-/** pcsd takes much processor time. Without its tokens and the UUID, the app does not expect it to run. */
-const REMOVE_PCSD = `${stopUnit('pcsd pcsd-ruby')}
-${setEnabled('pcsd pcsd-ruby', false)}
-rm /var/lib/pcsd/known-hosts
-sed -i /cluster_uuid/d /etc/corosync/corosync.conf`;
 
 const CREATE_BASE = `set -e
 export CIB_file=${BASE_CIB}

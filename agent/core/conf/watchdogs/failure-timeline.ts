@@ -65,9 +65,9 @@ const delay = ({ earliestS, latestS }: Span, leastS: number, mostS = leastS): Sp
 /** The time that Pacemaker needs to schedule an action. */
 const SCHEDULER_S = 2;
 /** If the failed node was the DC, an election comes first. It took this long on busy servers. */
-const ELECTION_S = 8;
+export const ELECTION_S = 8;
 /** Nothing tells how fast a fence device is, short of fencing a node. */
-const DEVICE_S = 5;
+export const DEVICE_S = 5;
 
 function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFencing): Recovery {
   const { devices, isEnabled, priorityDelayS, sbd, watchdogWaitS } = setup;

@@ -8,7 +8,7 @@ import { BUNDLED } from '../../quorum/engine-kind.ts';
 /** `lost`: the names of the nodes. Null while the timers or the fencing are unknown. */
 export function forecastRestartTime({ cluster, hosts }: Facts, lost: readonly string[]): Span | null {
   const live = hosts.filter(({ isLive }) => isLive);
-  const fencing = clusterFencingOf(live);
+  const fencing = clusterFencingOf(live, lost.length === 1 ? lost[0] : undefined);
   const [text] = live.flatMap(({ observation }) => valueOf(observation.diskConf) ?? []);
   if (fencing === undefined || text === undefined) return null;
   const span = predictRestart(text, cluster.deciding === BUNDLED ? 'bundled' : 'corosync3', fencing);

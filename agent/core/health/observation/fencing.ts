@@ -27,23 +27,40 @@ export function sbdSetupOf(observation: Observation): SbdSetup | null {
   };
 }
 
-/** pcmk_delay_base may name a delay for each node: `node1:1s;node2:5s`. The other nodes get none. */
-export function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>) {
+/** pcmk_delay_base may name a delay for each node: `node1:1s;node2:5s`. The other nodes get none. Without `target`, the range is that of all nodes. */
+export function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>, target?: string) {
   const base = options['pcmk_delay_base'] ?? options['delay'] ?? '0';
-  const delays = base.split(/[;\s]+/).map((part) => intervalSecondsOf(part.replace(/.*:/, '')) ?? 0);
-  const mostDelayS = intervalSecondsOf(options['pcmk_delay_max']) || Math.max(...delays);
-  return { leastDelayS: base.includes(':') ? 0 : Math.min(...delays, mostDelayS), mostDelayS };
+  const isForTarget = (part: string): boolean =>
+    target === undefined || !part.includes(':') || part.toLowerCase().startsWith(`${target.toLowerCase()}:`);
+  const parts = base.split(/[;\s]+/).filter(isForTarget);
+  const delays = parts.map((part) => intervalSecondsOf(part.replace(/.*:/, '')) ?? 0);
+  const mostDelayS = intervalSecondsOf(options['pcmk_delay_max']) || Math.max(0, ...delays);
+  const mayHaveNone = base.includes(':') && (target === undefined || parts.length === 0);
+  return { leastDelayS: mayHaveNone ? 0 : Math.min(...delays, mostDelayS), mostDelayS };
 }
 
-/** Undefined while that is unknown, and for a cluster without HA software. */
-export function fencingSetupOf(observation: Observation): FencingSetup | undefined {
+/** The devices that may fence `target`, with its delays. All of them for a node that no device names: Pacemaker may know it by another name. */
+function listDevices(observation: Observation, target: string | undefined): FenceDeviceSetup[] {
+  const { fenceDevices = [], options } = valueOf(observation.cib) ?? {};
+  const all = options?.fencing?.devices ?? [];
+  const own = all.filter(({ id }) => {
+    const { targets = [] } = fenceDevices.find((device) => device.id === id) ?? {};
+    return targets.length === 0 || targets.some((name) => name.toLowerCase() === target?.toLowerCase());
+  });
+  return target === undefined || own.length === 0
+    ? all.map((device) => ({ ...device, ...readDelays(device) }))
+    : own.map((device) => ({ ...device, ...readDelays(device, target) }));
+}
+
+/** Undefined while that is unknown, and for a cluster without HA software. `target` narrows it to the fencing of that node. */
+export function fencingSetupOf(observation: Observation, target?: string): FencingSetup | undefined {
   const requested = valueOf(observation.proxmoxHa)?.requested;
   if (requested) return { manager: 'proxmox', hasResources: Object.keys(requested).length > 0 };
   const options = valueOf(observation.cib)?.options;
   const sbd = sbdSetupOf(observation);
   const isSbdUnknown = observation.sbd.state === 'unreadable' || (valueOf(observation.sbd)?.runs && sbd === null);
   if (options?.fencing === undefined || isSbdUnknown) return undefined;
-  const { devices, featureSet, properties } = options.fencing;
+  const { featureSet, properties } = options.fencing;
   const cib = { properties, featureSet };
   const name = propertyName(cib, 'timeout');
   const written = properties[name] ?? '';
@@ -55,7 +72,7 @@ export function fencingSetupOf(observation: Observation): FencingSetup | undefin
     watchdogWaitS: readWatchdogWait(cib),
     priorityDelayS: intervalSecondsOf(properties['priority-fencing-delay']) ?? 0,
     isConcurrent: concurrent === undefined ? null : isTrue(concurrent, false),
-    devices: devices.map((device) => ({ ...device, ...readDelays(device) })),
+    devices: listDevices(observation, target),
     sbd,
     cib,
   };
@@ -64,8 +81,9 @@ export function fencingSetupOf(observation: Observation): FencingSetup | undefin
 /** The setup of the first host that knows it, with sbd as each host has it. */
 export function clusterFencingOf(
   hosts: readonly { readonly name: string; readonly observation: Observation }[],
+  target?: string,
 ): FencingSetup | undefined {
-  const [fencing] = hosts.flatMap(({ observation }) => fencingSetupOf(observation) ?? []);
+  const [fencing] = hosts.flatMap(({ observation }) => fencingSetupOf(observation, target) ?? []);
   if (fencing?.manager !== 'pacemaker') return fencing;
   const sbdNodes = hosts.flatMap(({ name, observation }) => {
     const sbd = sbdSetupOf(observation);

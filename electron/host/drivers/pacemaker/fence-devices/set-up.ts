@@ -22,11 +22,13 @@ import { listSbdRecipes } from './sbd-commands.ts';
 
 async function surveyFencing(fleet: Fleet, clusterId: string) {
   const survey = await surveyMembers(fleet, clusterId);
-  const answer = await onAnyNode(survey.nodes, async (node) => ({ node, cib: await queryCib(node.host) }));
+  // Of two nodes, the first one that responds is favored.
+  const nodes = survey.nodes.toSorted((a, b) => a.nodeId - b.nodeId);
+  const answer = await onAnyNode(nodes, async (node) => ({ node, cib: await queryCib(node.host) }));
   if (answer === null) throw new Error('Pacemaker is not responding.');
   const members = survey.status.members.map(({ name, nodeId }) => ({ nodeId, name: name ?? `${nodeId}` }));
   const present = readPresentFencing(answer.cib, members);
-  const reached = [answer.node, ...survey.nodes.filter((node) => node !== answer.node)];
+  const reached = [answer.node, ...nodes.filter((node) => node !== answer.node)];
   const hosts = reached.flatMap(({ link: { ssh }, nodeId }) => {
     const name = present.nodes.find((node) => node.nodeId === nodeId)?.name;
     return ssh === null || name === undefined ? [] : new TrialHost(name, nodeId, ssh);
