@@ -57,11 +57,13 @@ export class AppSession {
     const find = (): ClusterView | undefined =>
       this.#app.snapshot().clusters.find(({ members, quorum }) => {
         const known = members.filter(({ hostId, state }) => hasReported(this.#app, hostId) && state === 'member');
-        return quorum.quorate && known.length >= 3;
+        return quorum.quorate && known.length >= this.#target.nodes.length;
       });
     const hasAgents = (): boolean =>
       this.#target.bundleDirectory === null ||
-      this.#app.snapshot().hosts.every(({ agent }, index) => index > 2 || agent.kind === 'running');
+      this.#app
+        .snapshot()
+        .hosts.every(({ agent }, index) => index >= this.#target.nodes.length || agent.kind === 'running');
     const isFound = await until(() => hasAgents() && find() !== undefined, 90_000, 100);
     assert.ok(isFound, `the app does not show the cluster: ${JSON.stringify(this.#app.snapshot().hosts)}`);
     this.#clusterId = find()?.id ?? '';

@@ -89,21 +89,25 @@ function findFileFaults(nodes: readonly NodeState[]): string[] {
 }
 
 /**
- * Returns one line for each harm that a join or removal has done to the three nodes, whether it succeeded or not.
- * `hasSpare`: whether the app has reported a fourth member; null after a failure.
+ * Returns one line for each harm that a join or removal has done to the other nodes, whether it succeeded or not.
+ * `hasSpare`: whether the app has reported one more member; null after a failure.
  */
 export function findDisturbances(
   nodes: readonly NodeState[],
   before: readonly NodeState[],
   hasSpare: boolean | null,
 ): string[] {
-  const members = hasSpare === null ? /^1 2 3( 4)?$/ : hasSpare ? /^1 2 3 4$/ : /^1 2 3$/;
+  const own = before.map((_, index) => index + 1).join(' ');
+  const members = [...(hasSpare === true ? [] : [own]), ...(hasSpare === false ? [] : [`${own} ${before.length + 1}`])];
+  // two_node implies wait_for_all.
+  const followsSize = (fact: string): boolean =>
+    COUNTS_NODES.test(fact) || (before.length === 2 && fact === 'wait_for_all');
   const facts = nodes.flatMap((node, index) => {
-    const unchanged = Object.entries(before[index]?.facts ?? {}).filter(([fact]) => !COUNTS_NODES.test(fact));
+    const unchanged = Object.entries(before[index]?.facts ?? {}).filter(([fact]) => !followsSize(fact));
     const seen = node.facts['members'] ?? '';
     return [
       ...compareFacts(node, Object.fromEntries(unchanged)),
-      ...(members.test(seen) ? [] : [`${node.name}: the members are "${seen}"`]),
+      ...(members.includes(seen) ? [] : [`${node.name}: the members are "${seen}"`]),
     ];
   });
   return [...facts, ...findFileFaults(nodes)];

@@ -82,7 +82,8 @@ async function waitForCountdown({ app, log, timeoutMs, violations }: Run, operat
 /** The edit itself is harmless, so it may be kept if the block came too late to matter. */
 async function applyWithBlockedNode(run: Run, operation: string): Promise<Outcome> {
   const { app, log, monitor, target } = run;
-  const node = target.nodes[2];
+  // Of two nodes, the fencing delay favors the first.
+  const node = target.nodes[2] ?? target.nodes[1];
   await monitor.hit(node.name, () => blockPorts([node], 'fault', '5405-5420'));
   log(`blocked Corosync's ports on ${node.name}`);
   const lifted = sleep(BLOCK_MS).then(async () => {

@@ -1,6 +1,6 @@
 /**
  * Runs one join or removal of the matrix as a round trip: the spare host joins and is removed again, and the fault hits one of
- * the two. The three nodes must stay healthy throughout, and end as they began.
+ * the two. The other nodes must stay healthy throughout, and end as they began.
  */
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';

@@ -14,7 +14,6 @@ export const MARKER = '# edited by the apply matrix';
 
 const LINK_PORTS = [5405, 5406] as const;
 const NEW_PORT = 5415;
-const CONNECTED = 'connected connected';
 
 export interface Scenario {
   readonly start: StartingPoint;
@@ -31,11 +30,18 @@ export interface Scenario {
 
 type Shape = Pick<Target, 'conf' | 'nodes' | 'qnetd'>;
 
+/** The state of a link to each other node. */
+const toAllPeers = ({ nodes }: Shape, state: string): string =>
+  nodes
+    .slice(1)
+    .map(() => state)
+    .join(' ');
+
 function unwrap(result: Result<string, string>): string {
   return result.ok ? result.value : assert.fail(result.error);
 }
 
-/** The node ids are 1, 2 and 3, in the order of the target's nodes. */
+/** The node ids count from 1, in the order of the target's nodes. */
 const byNodeId = (values: readonly string[]): Map<number, string> =>
   new Map(values.map((value, index) => [index + 1, value]));
 
@@ -46,10 +52,14 @@ function addSecondLink(text: string, { nodes }: Shape): string {
 }
 
 /** Of Corosync's algorithms, only lms is meant for an odd number of nodes. */
-function addQDevice(text: string, { qnetd }: Shape): string {
-  const settings = Object.entries({ ...qnetd, algorithm: 'lms', tie_breaker: 'lowest' });
+function addQDevice(text: string, { nodes, qnetd }: Shape): string {
+  const isPair = nodes.length === 2;
+  const settings = Object.entries({ ...qnetd, algorithm: isPair ? 'ffsplit' : 'lms', tie_breaker: 'lowest' });
   const net = settings.map(([name, value]) => `      ${name}: ${value}\n`).join('');
-  return text.replace(/^\s*provider: .*\n/m, `$&  device {\n    model: net\n    net {\n${net}    }\n  }\n`);
+  return removeKey(text, 'quorum', 'two_node').replace(
+    /^\s*provider: .*\n/m,
+    `$&  device {\n    model: net\n${isPair ? '    votes: 1\n' : ''}    net {\n${net}    }\n  }\n`,
+  );
 }
 
 export function setPort(text: string): string {
@@ -59,17 +69,21 @@ export function setPort(text: string): string {
 }
 
 function buildEdit({ change, state }: Combination, conf: string, target: Shape): readonly [string, Facts] {
+  const connected = toAllPeers(target, 'connected');
   switch (change) {
     case 'comment':
       return [conf, {}];
     case 'token': {
       const token = state === 'token-30000' ? 31_000 : 5000;
       const coefficient = Number(/token_coefficient: (\d+)/.exec(conf)?.[1] ?? 650);
-      return [setValue(conf, 'totem', 'token', String(token)), { token: String(token + coefficient) }];
+      return [
+        setValue(conf, 'totem', 'token', String(token)),
+        { token: String(token + (target.nodes.length - 2) * coefficient) },
+      ];
     }
     case 'add-link':
     case 'add-dead-link':
-      return [addSecondLink(conf, target), { 'link 1': CONNECTED, ports: LINK_PORTS.join(' ') }];
+      return [addSecondLink(conf, target), { 'link 1': connected, ports: LINK_PORTS.join(' ') }];
     case 'remove-link':
       return [unwrap(removeLink(conf, 1)), { 'link 1': '', ports: String(LINK_PORTS[0]) }];
     case 'remove-last-working-link':
@@ -84,7 +98,7 @@ function buildEdit({ change, state }: Combination, conf: string, target: Shape):
       const ports = LINK_PORTS.slice(0, change === 'from-rings' ? 2 : 1).join(' ');
       return [
         moved.ok ? moved.value.text : assert.fail(moved.error),
-        { transport: 'knet', encrypted: 'yes', 'link 0': CONNECTED, ports },
+        { transport: 'knet', encrypted: 'yes', 'link 0': connected, ports },
       ];
     }
     case 'port':
@@ -117,15 +131,17 @@ export function buildScenario(combination: Combination, target: Shape, version: 
   const [edited, promised] = buildEdit(combination, conf, target);
   const needsLink1 = change === 'add-dead-link' || change === 'remove-last-working-link';
   const deadPort = needsLink1 ? LINK_PORTS[1] : change === 'port' && fault === 'port-blocked' ? NEW_PORT : null;
+  const size = target.nodes.length;
+  const votes = String(hasQDevice ? 2 * size - 1 : size);
   const ready = {
-    members: '1 2 3',
+    members: target.nodes.map((_, index) => index + 1).join(' '),
     quorate: 'Yes',
-    votes: hasQDevice ? '5' : '3',
-    'expected votes': hasQDevice ? '5' : '3',
+    votes,
+    'expected votes': votes,
     // Multicast has no link states.
-    ...(change !== 'from-udp' && { 'link 0': CONNECTED }),
-    'link 1': !hasTwoLinks ? '' : needsLink1 ? 'disconnected disconnected' : CONNECTED,
-    'QDevice votes': hasQDevice ? '3' : '0',
+    ...(change !== 'from-udp' && { 'link 0': toAllPeers(target, 'connected') }),
+    'link 1': hasTwoLinks ? toAllPeers(target, needsLink1 ? 'disconnected' : 'connected') : '',
+    'QDevice votes': String(hasQDevice ? size : 0),
   };
   const start = { conf, hasQDevice, isEnabledAtBoot: state !== 'not-enabled', hasHaGuests: state === 'ha-armed' };
   const keyScripts = isMove(change) ? listKeyScripts(change) : [];

@@ -1,5 +1,5 @@
 /**
- * A running cluster of three nodes that the apply matrix tests. One cluster serves all combinations of a run.
+ * A running cluster of two or three nodes that the apply matrix tests. One cluster serves all combinations of a run.
  *
  * The matrix itself edits corosync.conf, drives the app, blocks ports (in the nftables table `inet matrix`), damages the file on
  * disk and reads Corosync's state. A target adds only what differs between kinds of clusters, with that cluster's own tools.
@@ -56,7 +56,7 @@ interface ResourceManager {
 }
 
 export interface Target {
-  readonly nodes: readonly [TargetNode, TargetNode, TargetNode];
+  readonly nodes: readonly [TargetNode, TargetNode, ...TargetNode[]];
   /** Present when the target was opened with one. */
   readonly spare?: Spare;
   readonly knownHostsFile: string;

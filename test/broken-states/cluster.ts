@@ -1,4 +1,5 @@
-/** The test clusters as the generated faults know them. Pure. */
+/** The test clusters as the generated faults know them. */
+import { shapeOfRun } from '../hosts/shape.ts';
 
 /** The clusters without our agent. */
 export type ClusterType = 'pcs' | 'proxmox';
@@ -7,8 +8,8 @@ export type TargetType = AgentType | ClusterType;
 
 export const isAgent = (type: TargetType): type is AgentType => type.startsWith('agent');
 
-export const NODES = ['hp1', 'hp2', 'hp3'] as const;
-export type NodeName = (typeof NODES)[number];
+export type NodeName = 'hp1' | 'hp2' | 'hp3';
+export const NODES: readonly NodeName[] = (['hp1', 'hp2', 'hp3'] as const).slice(0, shapeOfRun().size);
 /** With our agent: a host outside the cluster, which can become the clone of a node. */
 export const SPARE = 'hp4';
 
@@ -64,7 +65,7 @@ export function formatConf(type: TargetType, nodes: readonly NodeName[] = NODES)
   return [
     section('logging', ['to_syslog: yes', isPcs ? 'timestamp: on' : 'debug: off']),
     section('nodelist', nodelist),
-    section('quorum', ['provider: corosync_votequorum']),
+    section('quorum', ['provider: corosync_votequorum', ...(isPcs && nodes.length === 2 ? ['two_node: 1'] : [])]),
     section('totem', [`cluster_name: ${CLUSTER_NAMES[type]}`, ...totem, ...SHORT_TOKEN, 'version: 2']),
   ]
     .map((lines) => `${lines.join('\n')}\n`)

@@ -26,12 +26,12 @@ export const pausePacemaker: FaultGenerator = (chance) => {
   };
 };
 
-/** The agent cannot start without a directory for its state file. Pacemaker tries all three nodes. */
+/** The agent cannot start without a directory for its state file. Pacemaker tries all nodes. */
 export const failResource: FaultGenerator = (chance) => {
   const id = pick(chance, ['address', 'app']);
   const resource = `crm_resource --resource ${id}`;
   const script = `${resource} --set-parameter state --parameter-value /missing/state
-${waitFor(`crm_mon -1 | grep -c '${id}.start' | grep -qx 3`, 15)}`;
+${waitFor(`crm_mon -1 | grep -c '${id}.start' | grep -qx ${NODES.length}`, 15)}`;
   const application = { id, fix: { nodes: NODES, script: `${resource} --delete-parameter state` } };
   return {
     label: `${id} fails to start`,

@@ -49,11 +49,15 @@ export const appWith = ({ knownHostsFile }: HostLab, settings: string, bundleDir
   new HostApp({ settingsDirectory: settings, bundleDirectory, knownHostsFile, lab: null, shell: 'browser' });
 
 /** The app's back end with these hosts of the lab. `settings` is an empty folder. */
-export async function appOn(lab: HostLab, settings: string, bundleDirectory = settings, hosts = lab.hosts): Promise<HostApp> {
+export async function appOn(
+  lab: HostLab,
+  settings: string,
+  bundleDirectory = settings,
+  hosts = lab.hosts,
+): Promise<HostApp> {
   const { identityFile } = lab;
   const app = appWith(lab, settings, bundleDirectory);
-  for (const { name, address } of hosts)
-    await app.api.addHost({ name, address, port: 22, user: 'root', identityFile });
+  for (const { name, address } of hosts) await app.api.addHost({ name, address, port: 22, user: 'root', identityFile });
   return app;
 }
 

@@ -31,7 +31,10 @@ export class Bmcs {
 
   /** The hosts may be off. They need fence_ipmilan to use the controllers. */
   static async start(lab: HostLab, hosts: readonly Host[]): Promise<Bmcs> {
-    assert.deepEqual(await ensurePackages('BMCs', [{ command: 'ipmi_sim', debianPackage: 'openipmi' }], console.log), []);
+    assert.deepEqual(
+      await ensurePackages('BMCs', [{ command: 'ipmi_sim', debianPackage: 'openipmi' }], console.log),
+      [],
+    );
     const bmcs = new Bmcs(hosts);
     const onSwitches = ([program, ...args]: readonly [string, ...string[]]) => must(program, args);
     for (const host of hosts) {

@@ -36,9 +36,9 @@ export function toFencedNode(lab: HostLab, host: Host, power: PowerSwitch): Targ
 }
 
 export const mapNodes = (
-  [first, second, third]: readonly [Host, Host, Host],
+  [first, second, ...others]: readonly [Host, Host, ...Host[]],
   toNode: (host: Host) => TargetNode,
-): [TargetNode, TargetNode, TargetNode] => [toNode(first), toNode(second), toNode(third)];
+): [TargetNode, TargetNode, ...TargetNode[]] => [toNode(first), toNode(second), ...others.map(toNode)];
 
 /** A script that prints two facts for each unit: whether it runs, and whether it is enabled. */
 export const unitFacts = (units: string): string => `

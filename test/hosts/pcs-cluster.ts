@@ -27,6 +27,7 @@ import { setEnabled } from './matrix-hosts.ts';
 import { FIRST_CIB, FIRST_KEYS, PASSWORD, provideClusterFiles } from './pcs-setup.ts';
 import { PowerSwitch } from './power-switch.ts';
 import { LOG_ALL_STOPPED } from './resource-log.ts';
+import type { PcsShape } from './shape.ts';
 
 const PACKAGES = [
   'pcs',
@@ -117,11 +118,6 @@ function addQDevice(conf: string, { address }: Host): string {
   const added = withQDevice(conf, { host: address, algorithm: suggestAlgorithm(conf, facts) }, facts);
   assert.ok(added.ok);
   return setValue(added.value, 'quorum.device.net', 'tls', 'off');
-}
-
-export interface PcsShape {
-  readonly size: 2 | 3;
-  readonly hasQDevice?: boolean;
 }
 
 interface PcsOptions {

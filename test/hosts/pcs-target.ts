@@ -3,7 +3,7 @@ import type { Reset } from '../apply-matrix/availability.ts';
 import type { Target, TargetNode } from '../apply-matrix/target.ts';
 import type { Host } from './lab/host.ts';
 import { mapNodes, setEnabled, toFencedNode, unitFacts, unitLogs } from './matrix-hosts.ts';
-import { listReadyFacts, PACEMAKER_FACTS, type PcsCluster } from './pcs-cluster.ts';
+import { listReadyFacts, PACEMAKER_FACTS, type PcsCluster, type PcsNodes } from './pcs-cluster.ts';
 import { FIRST_CIB } from './pcs-setup.ts';
 import { LOG_RESOURCES } from './resource-log.ts';
 
@@ -14,7 +14,7 @@ export const FAILOVER_MS = 30_000;
 const SET_STICKINESS = `pcs -f ${FIRST_CIB} resource defaults update resource-stickiness=1`;
 export const FIND_DC = `timeout 10 crm_mon -1 --output-as=xml | sed -n 's/.*<current_dc .* name="\\([^"]*\\)".*/\\1/p'`;
 
-export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promise<Target> {
+export async function toPcsTarget(cluster: PcsCluster<PcsNodes>, hasSpare = false): Promise<Target> {
   const { lab, nodes, power, qnetd } = cluster;
   const conf = await nodes[0].run('cat /etc/corosync/corosync.conf');
   // pcsd takes many seconds of processor time at each boot, and only pcs itself talks to it.

@@ -25,6 +25,8 @@ export class PowerSwitch {
   isIneffective = false;
   /** These hosts have lost their power supply. Fencing them succeeds, and they stay off. */
   readonly withoutSupply = new Set<Host>();
+  /** The requests for these hosts fail. */
+  readonly failsFor = new Set<Host>();
   onFence: (host: Host) => void = () => undefined;
   readonly #hosts: readonly Host[];
   readonly #server: Server;
@@ -65,7 +67,7 @@ export class PowerSwitch {
   async #fence(request: string): Promise<boolean> {
     const [action, name] = request.split(' ');
     const host = this.#hosts.find((candidate) => candidate.name === name);
-    if (host === undefined || !this.isEnabled) return false;
+    if (host === undefined || !this.isEnabled || this.failsFor.has(host)) return false;
     if (this.isIneffective) return true;
     this.fenced.push(host.name);
     this.onFence(host);

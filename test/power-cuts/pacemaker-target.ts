@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { quote } from '../../agent/core/shell-word.ts';
 import { until } from '../../agent/os/wait.ts';
+import { NODES } from '../broken-states/cluster.ts';
 import { waitFor, writeFile } from '../broken-states/fault.ts';
 import { killUnits } from '../broken-states/restore.ts';
 import type { HostLab } from '../hosts/lab/host-lab.ts';
@@ -11,7 +12,15 @@ import { LOG_ADDRESSES, LOG_ALL_STOPPED, LOG_RESOURCES } from '../hosts/resource
 import { TWO_DRAINED, type Choices, type Cut } from './cuts.ts';
 import { FLAWS, formatNodes, listSoundResources, REMOVE_RESOURCES, type Resources } from './pacemaker-workloads.ts';
 import { shutDown } from './run-cut.ts';
-import { assignRoles, OFF_ON_PURPOSE, type Roles, type Scene, type Target, type ToolReading } from './target.ts';
+import {
+  assignRoles,
+  listRoles,
+  OFF_ON_PURPOSE,
+  type Roles,
+  type Scene,
+  type Target,
+  type ToolReading,
+} from './target.ts';
 
 /** On the first node. It has the fence devices and no other resources. */
 export const BASE_CIB = '/root/base-cib.xml';
@@ -52,7 +61,7 @@ const PROPERTIES = {
 
 export interface PacemakerCluster {
   readonly lab: HostLab;
-  readonly nodes: readonly [Host, Host, Host];
+  readonly nodes: readonly [Host, Host, ...Host[]];
   readonly power: PowerSwitch;
   readonly bundleDirectory?: string;
   /** The IDs of the fence devices. */
@@ -99,7 +108,14 @@ const STATES: Readonly<Record<string, (roles: Roles, cluster: PacemakerCluster) 
   },
 };
 
-export const PACEMAKER_CHOICES: Choices = { degradedStates: Object.keys(STATES), flaws: Object.keys(FLAWS) };
+/** With two nodes, these would leave no node on, or equal another state or flaw. */
+const NEED_THREE = ['node-down', OFF_ON_PURPOSE, TWO_DRAINED, 'others-in-standby', 'unit-missing-on-one'];
+const isPossible = (name: string): boolean => NODES.length > 2 || !NEED_THREE.includes(name);
+
+export const PACEMAKER_CHOICES: Choices = {
+  degradedStates: Object.keys(STATES).filter(isPossible),
+  flaws: Object.keys(FLAWS).filter(isPossible),
+};
 
 /** `crm_resource --wait` would never return while an action is blocked. */
 const READ_IF_IDLE = `dc=$(timeout 5 crmadmin --dc_lookup --quiet) &&
@@ -162,9 +178,9 @@ systemctl daemon-reload
 ${writeFile(CIB, cib)}
 chown hacluster:haclient ${CIB}
 chmod 600 ${CIB}`);
-  await Promise.all([install('victim'), install('other'), install('third')]);
+  await Promise.all(listRoles(roles).map(install));
   // With the short dc-deadtime, Pacemaker would fence a node that has not joined yet.
-  const start = `systemctl start corosync ${moreUnits} && ${waitFor('corosync-quorumtool -s | grep -q "^Nodes: *3"', 90)}`;
+  const start = `systemctl start corosync ${moreUnits} && ${waitFor(`corosync-quorumtool -s | grep -q "^Nodes: *${nodes.length}"`, 90)}`;
   await Promise.all(nodes.map((host) => host.runOnConsole(start)));
   await Promise.all(nodes.map((host) => host.runOnConsole('systemctl start pacemaker')));
   power.isEnabled = true;

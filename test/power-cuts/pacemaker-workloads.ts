@@ -3,7 +3,7 @@ import { serviceId, serviceXml } from '../../agent/core/pacemaker/written.ts';
 import { writeFile } from '../broken-states/fault.ts';
 import { RUN_LOG } from '../hosts/lab/host-lab.ts';
 import { PRIVATE_NETWORKS } from '../hosts/lab/rack.ts';
-import type { Roles, Workload } from './target.ts';
+import { listRoles, type Roles, type Workload } from './target.ts';
 
 const UNITS = '/etc/systemd/system';
 const OWN_AGENTS = '/usr/lib/ocf/resource.d/site';
@@ -153,14 +153,17 @@ export const FLAWS: Readonly<Record<string, (roles: Roles) => Resources[]>> = {
   ],
   'memory-short': (roles) => [sized('large', 4096, roles)],
   banned: ({ other, third, victim }) => [
-    constrain(single('pinned', victim), locate('pinned', other, '-INFINITY') + locate('pinned', third, '-INFINITY')),
+    constrain(
+      single('pinned', victim),
+      [...new Set([other, third])].map((node) => locate('pinned', node, '-INFINITY')).join(''),
+    ),
     constrain(single('dependent', third), '<rsc_order id="depends" first="pinned" then="dependent"/>'),
   ],
 };
 
 /** The capacities of the nodes. A node's ID is the number of its host. */
 export const formatNodes = (roles: Roles): string =>
-  (['victim', 'other', 'third'] as const)
+  listRoles(roles)
     .map((role) => {
       const { name, number } = roles[role];
       return `<node id="${number}" uname="${name}">${pair(name, 'utilization', 'memory', MEMORY[role])}</node>`;

@@ -117,11 +117,13 @@ async function readMayStop(
 export async function readPromises(scene: Scene, cut: Cut, places: Places, lostCount: number): Promise<Claim[]> {
   const session = new FreshApp(scene);
   const { app } = session;
-  const find = (): ClusterView | undefined => app.snapshot().clusters.find(({ members }) => members.length === 3);
+  const hosts = [...new Set(Object.values(scene.roles))];
+  const find = (): ClusterView | undefined =>
+    app.snapshot().clusters.find(({ members }) => members.length === hosts.length);
   const view = (): ClusterView => find() ?? assert.fail('the app shows no cluster');
   const idOf = (node: string): number => view().members.find(({ name }) => name === node)?.nodeId ?? assert.fail(node);
   try {
-    await session.addHosts(Object.values(scene.roles).flatMap(({ isOn, name }) => (isOn ? name : [])));
+    await session.addHosts(hosts.flatMap(({ isOn, name }) => (isOn ? name : [])));
     assert.deepEqual(await session.waitForHosts(), [], 'the app has not read these hosts');
     await until(() => find() !== undefined, 60_000, 200);
     if (cut.state === OFF_ON_PURPOSE) await app.api.markOff(view().id, idOf(scene.roles.other.name), true);

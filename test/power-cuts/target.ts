@@ -1,4 +1,4 @@
-/** A cluster of three nodes whose power the test cuts. */
+/** A cluster of two or three nodes whose power the test cuts. */
 import assert from 'node:assert/strict';
 import type { HostLab } from '../hosts/lab/host-lab.ts';
 import type { Host } from '../hosts/lab/host.ts';
@@ -11,13 +11,17 @@ export interface Roles {
   readonly victim: Host;
   /** A degraded state begins with this node. */
   readonly other: Host;
-  /** It is on throughout, so its tools are the ones that are read. */
+  /** It is on throughout, so its tools are the ones that are read. Of two nodes, it is the same as `other`. */
   readonly third: Host;
 }
 
+/** One role for each node. */
+export const listRoles = ({ other, third }: Roles): (keyof Roles)[] =>
+  other === third ? ['victim', 'other'] : ['victim', 'other', 'third'];
+
 export function assignRoles(nodes: readonly Host[], cut: Cut): Roles {
   const first = nodes.findIndex(({ name }) => name === cut.victim);
-  const [victim, other, third] = [...nodes.slice(first), ...nodes.slice(0, first)];
+  const [victim, other, third = other] = [...nodes.slice(first), ...nodes.slice(0, first)];
   assert.ok(victim && other && third);
   return { victim, other, third };
 }

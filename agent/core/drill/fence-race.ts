@@ -39,7 +39,9 @@ export function decideRace(facts: Facts, conf: string, victim: string): Result<s
       `${race} Cut its power instead, or use pcmk_delay_base to make the fencing of ${other} wait at least ${NEEDED_LEAD_S} s longer than any fencing of ${victim}.`,
     );
   if (listLevels(pacemaker.cib?.constraints?.fencingLevels ?? [], loser).length > 0)
-    return err(`${victim} has fencing levels, which may take longer than the delay that protects ${other}. Cut its power instead.`);
+    return err(
+      `${victim} has fencing levels, which may take longer than the delay that protects ${other}. Cut its power instead.`,
+    );
   if (!modelOf(conf).quorum.waitForAll)
     return err(`wait_for_all is off, so ${victim} could fence ${other} after its reboot. Cut its power instead.`);
   return ok(

@@ -68,7 +68,10 @@ function planBlocks(facts: Facts, { ports = [], withoutQDevice = [] }: Loss): Bl
 
 /** The steps of the editor's failure timeline, for the loss of this node. */
 function forecastSteps(facts: Facts, victim: string, hasInterruptions: boolean): { steps: Steps; basis: string[] } {
-  const fencing = clusterFencingOf(facts.hosts.filter(({ isLive }) => isLive), victim);
+  const fencing = clusterFencingOf(
+    facts.hosts.filter(({ isLive }) => isLive),
+    victim,
+  );
   const confFacts = { running: null, dialect: 'corosync3', hasTree: false, pacemaker: false } as const;
   const timeline = buildTimeline(readConf(facts), { ...confFacts, ...(fencing && { fencing }) });
   const general = timeline?.steps.find(({ id }) => id === 'restart')?.after?.latestS ?? 0;

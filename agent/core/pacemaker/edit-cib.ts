@@ -24,7 +24,11 @@ export const editCibWith = (run: RunTool): CibEditor => ({
     await run('cibadmin', ['--modify', '--allow-create', '--scope', 'configuration', '--xml-pipe', '--sync-call'], xml);
   },
   async removeFromConfiguration(scope, element, id) {
-    await run('cibadmin', ['--delete', '--scope', scope, '--xml-pipe', '--sync-call'], `<${element} id="${escaped(id)}"/>`);
+    await run(
+      'cibadmin',
+      ['--delete', '--scope', scope, '--xml-pipe', '--sync-call'],
+      `<${element} id="${escaped(id)}"/>`,
+    );
   },
   async setProperty(name, value) {
     const change = value === null ? ['--delete'] : ['--update', value];

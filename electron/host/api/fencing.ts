@@ -29,5 +29,9 @@ export interface FencingCalls {
   fencingNeeds(clusterId: string): Promise<FencingNeeds>;
   /** Tests the devices if their agent is installed, and changes nothing. `request` is null when every node keeps its device. */
   planFencing(clusterId: string, request: FenceDeviceRequest | null): Promise<ProcedurePlan>;
-  setUpFencing(clusterId: string, request: FenceDeviceRequest | null, answers?: PlanAnswers): Promise<{ operation: string }>;
+  setUpFencing(
+    clusterId: string,
+    request: FenceDeviceRequest | null,
+    answers?: PlanAnswers,
+  ): Promise<{ operation: string }>;
 }

@@ -35,11 +35,19 @@ export const fencingCalls = {
   planFencing: {
     input: z.tuple([id, fenceDeviceRequest.nullable()]),
     permission: 'always',
-    run: gated('plan', byFeature('fencing', (feature) => feature.planFencing)),
+    run: gated(
+      'plan',
+      byFeature('fencing', (feature) => feature.planFencing),
+    ),
   },
   setUpFencing: {
     input: z.tuple([id, fenceDeviceRequest.nullable(), answers]),
     permission: 'set-up-fencing',
-    run: starts(gated('start', byFeature('fencing', (feature) => feature.setUpFencing))),
+    run: starts(
+      gated(
+        'start',
+        byFeature('fencing', (feature) => feature.setUpFencing),
+      ),
+    ),
   },
 } satisfies Partial<Calls>;

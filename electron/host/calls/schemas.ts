@@ -84,7 +84,9 @@ export const terminalSize = z.object({
 
 export const optionName = z.string().regex(/^[a-z][a-z0-9_-]{0,40}$/, 'is not a valid option name');
 
-export const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, 'is not a fence agent name such as fence_ipmilan');
+export const fenceAgent = z
+  .string()
+  .regex(/^fence_[a-z0-9_]{1,60}$/, 'is not a fence agent name such as fence_ipmilan');
 
 export const fenceDeviceRequest = z.object({
   kind: z.literal('agent'),

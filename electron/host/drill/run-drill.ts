@@ -5,7 +5,13 @@ import { listAffected, victimOf, type Drill, type DrillOutcome } from '../../../
 import { evaluateDrill, type Sight } from '../../../agent/core/drill/evaluate.ts';
 import { measureDrill } from '../../../agent/core/drill/measure.ts';
 import { blockScript, markScript, passScript, UNBLOCK_SCRIPT } from '../../../agent/core/drill/scripts.ts';
-import { describeVictim, listAway, listFencedOthers, listMissing, listRunningWorkloads } from '../../../agent/core/drill/workloads.ts';
+import {
+  describeVictim,
+  listAway,
+  listFencedOthers,
+  listMissing,
+  listRunningWorkloads,
+} from '../../../agent/core/drill/workloads.ts';
 import { findDoubleStarts } from '../../../agent/core/health/cluster/workloads.ts';
 import { fullSentence } from '../../../agent/core/procedure.ts';
 import { messageOf } from '../../../agent/core/result.ts';

@@ -42,7 +42,8 @@ async function plan(): Promise<void> {
 }
 async function start(): Promise<void> {
   const request = planned.value?.request ?? null;
-  if (await call.run(async () => drawer.follow(await backend.setUpFencing(clusterId, request, answers())))) emit('close');
+  if (await call.run(async () => drawer.follow(await backend.setUpFencing(clusterId, request, answers()))))
+    emit('close');
 }
 function back(): void {
   planned.value = null;
@@ -96,7 +97,12 @@ function back(): void {
       </template>
       <template v-else>
         <Button data-testid="fencing-back" @click="back()">Back</Button>
-        <Button variant="primary" :disabled="!isComplete" :busy="call.busy.value" data-testid="fencing-start" @click="start()"
+        <Button
+          variant="primary"
+          :disabled="!isComplete"
+          :busy="call.busy.value"
+          data-testid="fencing-start"
+          @click="start()"
           >Set up fencing</Button
         >
       </template>

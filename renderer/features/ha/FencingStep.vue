@@ -12,7 +12,13 @@ import { formFor, isWatchdog, keyOf, WATCHDOG_TIMEOUT, type FencingForm } from '
 import { wayWords } from './ha-words.ts';
 
 /** Asks how a failed node is fenced, and for the fields of that device. */
-const { faults, fields, hint = '', nodes, ways } = defineProps<{
+const {
+  faults,
+  fields,
+  hint = '',
+  nodes,
+  ways,
+} = defineProps<{
   ways: readonly string[];
   fields: readonly FenceField[];
   nodes: readonly string[];
@@ -97,8 +103,8 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
     </Fold>
     <Fold text="Why HA needs fencing" :icon="CircleHelp">
       <p class="muted">
-        An unresponsive node may still be running its resources, and two copies would corrupt their data. Fencing
-        powers off or reboots the node before its resources are started elsewhere.
+        An unresponsive node may still be running its resources, and two copies would corrupt their data. Fencing powers
+        off or reboots the node before its resources are started elsewhere.
       </p>
     </Fold>
   </div>

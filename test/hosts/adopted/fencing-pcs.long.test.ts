@@ -53,7 +53,8 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
   });
 
   async function waitForEnd(): Promise<OperationView> {
-    const last = () => app.snapshot().operations.findLast(({ id, kind }) => kind === 'set-up-fencing' && !ended.has(id));
+    const last = () =>
+      app.snapshot().operations.findLast(({ id, kind }) => kind === 'set-up-fencing' && !ended.has(id));
     assert.ok(await until(() => last()?.outcome !== undefined, 600_000, 200), JSON.stringify(last()));
     const operation = last() ?? assert.fail();
     ended.add(operation.id);
@@ -155,7 +156,8 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
     const { id } = view();
     const [drill = assert.fail()] = await app.api.drills(id);
     const files = readdirSync(settings, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-    const ofNodes = (script: string): Promise<string[]> => Promise.all(cluster.nodes.map((host) => host.runOnConsole(script)));
+    const ofNodes = (script: string): Promise<string[]> =>
+      Promise.all(cluster.nodes.map((host) => host.runOnConsole(script)));
     const bundle = await app.api.supportReport(id, Date.now() - 3_600_000);
     const pieces = Array.from({ length: bundle.pieces }, async (_, piece) =>
       Buffer.from(await app.api.reportPiece(bundle.id, piece), 'base64'),

@@ -1,4 +1,4 @@
-/** The drills on a real cluster of three nodes with HA, two links and a QDevice. README.md describes the environment variables. */
+/** The drills on a real cluster with HA and two links. README.md describes the environment variables. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,6 +28,8 @@ interface DrillRig {
   logId(name: string): string;
   /** Missing where watchdogs fence. */
   readonly power?: PowerSwitch;
+  /** Moves the workload to a node that may be isolated. */
+  placeWorkload?(): Promise<unknown>;
   /** Starts a guest without HA on this node, and resolves to its name. */
   addPlainGuest?(node: Host): Promise<string>;
   /** Shortens the wait for the fencing of a node that is off. */
@@ -77,6 +79,7 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
     }
 
     async function findVictim(): Promise<Host> {
+      await rig.placeWorkload?.();
       assert.ok(await until(async () => (await findRun(rig.workload)) !== undefined, 120_000, 500));
       const run = await findRun(rig.workload);
       return rig.nodes.find((host) => host.name === run?.node) ?? assert.fail();
@@ -168,6 +171,10 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
       await assertClean();
     }
 
+    const isWell = async (): Promise<boolean> =>
+      (await findRun(rig.workload)) !== undefined &&
+      view().members.every(({ state }) => state === 'member') &&
+      view().health.checks.some((check) => check.id === 'workloads' && check.answer === 'yes');
     const hasLinkDown = async (): Promise<boolean> => (await onAll(LINKS_DOWN)).some((count) => count !== '0');
 
     const CASES: Readonly<Record<string, readonly [string, () => Promise<void>]>> = {
@@ -181,7 +188,7 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
       refusals: [
         'a drill that could fence the others, or could not be measured, is refused',
         async () => {
-          const [host = assert.fail(), other = assert.fail()] = rig.nodes;
+          const [other = assert.fail(), host = assert.fail()] = rig.nodes;
           const refusalOf = async (fault: Fault): Promise<string> =>
             (await app.api.planDrill(view().id, { fault, guests: null, watch: null })).refusals.join(' ');
           const isolate = { kind: 'isolate', node: host.name } as const;
@@ -322,6 +329,21 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           assert.match(refusals.join(), /either side could fence the other/);
         },
       ],
+      'lost-race': [
+        'the report says so when the isolated one of two nodes may win, and nothing runs twice',
+        async () => {
+          const power = rig.power ?? assert.fail();
+          const victim = await findVictim();
+          power.failsFor.add(victim);
+          await start({ kind: 'isolate', node: victim.name });
+          const { outcome } = await finish(false).finally(() => power.failsFor.clear());
+          assert.equal(outcome?.kind, 'failed');
+          assert.match(outcome.wayOut ?? '', /has kept quorum, so it may fence the other node/);
+          assert.ok(await until(isWell, 240_000, 1000), view().health.headline);
+          log(`fenced: ${power.fenced.join(' ')}`);
+          assert.deepEqual(findDoubleStarts(await rig.lab.readRuns()), []);
+        },
+      ],
       power: [
         'the app measures a power cut, and the outage of a service',
         async () => {
@@ -374,10 +396,6 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
           );
           assert.match(outcome.wayOut ?? '', /rejoins and HA starts the workloads again.*fix the fence device/);
           await assertClean();
-          const isWell = async (): Promise<boolean> =>
-            (await findRun(rig.workload)) !== undefined &&
-            view().members.every(({ state }) => state === 'member') &&
-            view().health.checks.some((check) => check.id === 'workloads' && check.answer === 'yes');
           assert.ok(await until(isWell, 120_000, 1000), view().health.headline);
           assert.deepEqual(findDoubleStarts(await rig.lab.readRuns()), []);
           assert.equal(view().drill?.failover?.hasPassed, false);
@@ -389,7 +407,12 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
     before(async () => {
       settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
       rig = await open();
-      app = await appOn(rig.lab, settings, rig.bundleDirectory);
+      app = await appOn(
+        rig.lab,
+        settings,
+        rig.bundleDirectory,
+        rig.lab.hosts.filter(({ isOn }) => isOn),
+      );
       assert.ok(await until(() => find()?.facts.nodes.every(({ hasReported }) => hasReported) === true, 120_000, 500));
       log('the cluster is ready');
     });
@@ -417,3 +440,5 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
 
 export const CASES_WITH_WATCHDOG = ['isolate', 'power', 'stop', 'command', 'colleagues', 'link', 'qdevice'];
 export const CASES_WITH_DEVICE = [...CASES_WITH_WATCHDOG, 'broken-fence'];
+/** For two nodes without a QDevice, whose fencing delay favors the first. */
+export const CASES_WITH_RACE = ['refusals', 'isolate', 'power', 'link', 'lost-race'];

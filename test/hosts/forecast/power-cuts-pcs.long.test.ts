@@ -6,6 +6,7 @@ import { describePowerCuts } from '../../power-cuts/suite.ts';
 import type { Target } from '../../power-cuts/target.ts';
 import { PcsCluster, REMOVE_PCSD } from '../pcs-cluster.ts';
 import { FIRST_CIB } from '../pcs-setup.ts';
+import { shapeOfRun } from '../shape.ts';
 
 const CREATE_BASE = `set -e
 export CIB_file=${BASE_CIB}
@@ -14,7 +15,7 @@ cibadmin --delete --xml-text '<group id="service"/>'
 cibadmin --delete --xml-text '<clone id="db-clone"/>'`;
 
 async function open(): Promise<Target> {
-  const cluster = await PcsCluster.up();
+  const cluster = await PcsCluster.up(shapeOfRun());
   const { lab, nodes, power, qnetd } = cluster;
   const close = (): Promise<void> => cluster.down();
   try {
@@ -28,4 +29,7 @@ async function open(): Promise<Target> {
   }
 }
 
-describePowerCuts({ name: 'pcs', ...PACEMAKER_CHOICES, defaultCuts: ['whole/none/power-cut/hp2'], open });
+// Of two nodes, only the fencing of hp1 has a delay.
+const defaultCuts = [`whole/none/power-cut/${shapeOfRun().size === 2 ? 'hp1' : 'hp2'}`];
+
+describePowerCuts({ name: 'pcs', ...PACEMAKER_CHOICES, defaultCuts, open });

@@ -3,6 +3,7 @@ import { createRunner } from '../../broken-states/run-state.ts';
 import { describeBrokenStates } from '../../broken-states/suite.ts';
 import type { Target } from '../../broken-states/target.ts';
 import { describeCaptures } from '../captures/capture-suite.ts';
+import { shapeOfRun } from '../shape.ts';
 import { openPcsTarget } from './pcs-states-target.ts';
 
 let target: Target;
@@ -10,5 +11,6 @@ let target: Target;
 describeBrokenStates(
   'pcs',
   async (directory) => createRunner((target = await openPcsTarget()), directory),
-  () => describeCaptures('pcs', () => target, '1.21'),
+  // The captures do not depend on the number of nodes.
+  () => shapeOfRun().size === 3 && describeCaptures('pcs', () => target, '1.21'),
 );

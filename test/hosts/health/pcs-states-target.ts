@@ -5,6 +5,7 @@ import { PREPARE_NODE, saveFiles } from '../../broken-states/restore.ts';
 import type { Target } from '../../broken-states/target.ts';
 import { setEnabled } from '../matrix-hosts.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
+import { shapeOfRun } from '../shape.ts';
 
 const VERSIONS = `echo $(pacemakerd --version | head -1), $(corosync -v | head -1), Debian $(cat /etc/debian_version)`;
 
@@ -12,7 +13,7 @@ const VERSIONS = `echo $(pacemakerd --version | head -1), $(corosync -v | head -
 const DELETE_TOKENS = 'rm /var/lib/pcsd/known-hosts';
 
 export async function openPcsTarget(): Promise<Target> {
-  const cluster = await PcsCluster.up();
+  const cluster = await PcsCluster.up(shapeOfRun());
   const { lab, nodes, power, qnetd } = cluster;
   try {
     const conf = formatConf('pcs');
@@ -49,7 +50,7 @@ ${saveFiles()}`;
         await Promise.all(nodes.map((host) => host.cutPower()));
         await Promise.all(nodes.map((host) => host.start()));
         // As pcs leaves it, the cluster does not start at boot. With the short dc-deadtime, Pacemaker must wait for all nodes.
-        const start = `systemctl start corosync && ${waitFor('corosync-quorumtool -s | grep -q "^Nodes: *3"', 30)}`;
+        const start = `systemctl start corosync && ${waitFor(`corosync-quorumtool -s | grep -q "^Nodes: *${nodes.length}"`, 30)}`;
         await Promise.all(nodes.map((host) => host.attemptOnConsole(start)));
         await Promise.all(nodes.map((host) => host.attemptOnConsole('systemctl start pacemaker')));
       },

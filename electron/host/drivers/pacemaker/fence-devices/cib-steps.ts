@@ -74,7 +74,8 @@ export function delayStep(host: TrialHost, { devices, favored, option, seconds }
   return {
     ...commandStep(host, {
       id: 'delay-fencing',
-      title: favored === null ? `Delay fencing by up to ${seconds} s` : `Delay the fencing of ${favored} by ${seconds} s`,
+      title:
+        favored === null ? `Delay fencing by up to ${seconds} s` : `Delay the fencing of ${favored} by ${seconds} s`,
       command: onEach(`--set-parameter ${option} --parameter-value ${seconds}s`),
     }),
     undo: commandStep(host, {
@@ -113,5 +114,7 @@ export const enableStep = (host: TrialHost, properties: readonly string[]): Host
   commandStep(host, {
     id: 'enable-fencing',
     title: 'Enable fencing',
-    command: properties.map((name) => `crm_attribute --type crm_config --name ${quote(name)} --update true`).join(' && '),
+    command: properties
+      .map((name) => `crm_attribute --type crm_config --name ${quote(name)} --update true`)
+      .join(' && '),
   });

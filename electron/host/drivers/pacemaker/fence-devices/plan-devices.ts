@@ -63,7 +63,10 @@ async function checkDevices(
       return { ...about, state: isSelfTested ? 'warn' : 'pass', detail: `${tested}: ${verdict.value}.` };
     }
     const reach = `Check its address, user and password, and that ${from.at(-1) ?? node} can reach it.`;
-    const advice = [tried.answer.power === null && reach, isKept && `Correct or delete ${id} with the cluster's own tool.`];
+    const advice = [
+      tried.answer.power === null && reach,
+      isKept && `Correct or delete ${id} with the cluster's own tool.`,
+    ];
     const detail = [toSentence(verdict.error, nodes), ...advice.filter(Boolean)].join(' ');
     return { ...about, state: isKept && !enablesFencing ? 'warn' : 'fail', detail };
   });
@@ -127,7 +130,11 @@ export async function planFenceDevices(
   const awaited = devices.filter(({ isKept }) => !isKept || switches.length > 0);
   return {
     checks: [
-      ...failOn('fence-device-obstacles', 'Existing configuration', nodes.map(({ obstacle }) => obstacle)),
+      ...failOn(
+        'fence-device-obstacles',
+        'Existing configuration',
+        nodes.map(({ obstacle }) => obstacle),
+      ),
       ...(isInstalled ? await check() : installation.checks),
     ],
     confirmations: installation.confirmations,

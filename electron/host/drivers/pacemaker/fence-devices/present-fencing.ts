@@ -95,7 +95,8 @@ export function planPairDelay({ configuration, nodes }: PresentFencing, preferre
   const isDelayed =
     Boolean(intervalSecondsOf(configuration.properties.get('priority-fencing-delay'))) ||
     configuration.primitives.some(
-      (one) => isDevice(one) && isEnabled(one) && readDelays({ options: Object.fromEntries(one.options) }).mostDelayS > 0,
+      (one) =>
+        isDevice(one) && isEnabled(one) && readDelays({ options: Object.fromEntries(one.options) }).mostDelayS > 0,
     );
   const favored = nodes.find(({ name }) => name === preferred);
   const other = nodes.find((node) => node !== favored);

@@ -44,7 +44,9 @@ async function forecastFencing(host: TrialHost, { configuration }: PresentFencin
   const enable = listFencingSwitches(configuration).map(
     (name) => `crm_attribute --type crm_config --name ${quote(name)} --update true`,
   );
-  return readSimulation(await host.shell(simulationScript([ADD_ANY_DEVICE, ...enable, 'plan']), 60_000)).transitionAt(0);
+  return readSimulation(await host.shell(simulationScript([ADD_ANY_DEVICE, ...enable, 'plan']), 60_000)).transitionAt(
+    0,
+  );
 }
 
 /** A node that has failed, or could not stop a resource, is fenced as soon as Pacemaker can. */
@@ -58,7 +60,11 @@ function confirmFencing({ actions, fenced }: Transition): Confirmation[] {
   return [{ id: `fence-${fenced.join('-')}`, text }];
 }
 
-function listWarnings({ nodes }: PresentFencing, hosts: readonly TrialHost[], request: FenceDeviceRequest | null): Check[] {
+function listWarnings(
+  { nodes }: PresentFencing,
+  hosts: readonly TrialHost[],
+  request: FenceDeviceRequest | null,
+): Check[] {
   const absent = nodes.flatMap(({ name }) => (hosts.some((host) => host.name === name) ? [] : name));
   const others = [...new Set(nodes.flatMap((node) => node.others))];
   const warn = (id: string, title: string, names: readonly string[], detail: string): Check[] =>
@@ -79,7 +85,11 @@ function listWarnings({ nodes }: PresentFencing, hosts: readonly TrialHost[], re
   ];
 }
 
-async function prepare(fleet: Fleet, clusterId: string, request: FenceDeviceRequest | null): Promise<PreparedProcedure> {
+async function prepare(
+  fleet: Fleet,
+  clusterId: string,
+  request: FenceDeviceRequest | null,
+): Promise<PreparedProcedure> {
   const { hosts, leader, present, survey } = await surveyFencing(fleet, clusterId);
   const unconnected = unconnectedOf(survey);
   const refusal =
