@@ -4,6 +4,8 @@ import { listedNodes } from '../core/engine/settings.ts';
 import { nameOfMember, type EngineStatus } from '../core/engine/engine.ts';
 import { reportProbed, whyChangeRefused, type ChangeStage } from '../core/health/change-gate.ts';
 import type { Finding } from '../core/health/finding.ts';
+import { whyOperationRefuses } from '../core/health/observation/operation-mark.ts';
+import { readMarkedOperation } from '../node/marked-operation.ts';
 import type { Node } from '../node/node.ts';
 import { engineStatus } from '../node/wait-for.ts';
 import { withinOr } from '../os/wait.ts';
@@ -37,6 +39,15 @@ export async function checkVersions(node: Node): Promise<void> {
   );
   const others = listed.length === 0 ? [] : keepOnline(listed, (await engineStatus(node))?.members ?? []);
   if (others.length > 0) throw new VersionMismatch(others);
+}
+
+/**
+ * Rejects while an app runs a drill or a shutdown. Its other operations take the cluster's lock or a rollout, and may run pvecm
+ * themselves.
+ */
+export async function checkPlannedFaults(): Promise<void> {
+  const mark = await readMarkedOperation();
+  if (mark?.expects !== undefined && mark.admitsRepair !== true) throwIfRefused(whyOperationRefuses(mark));
 }
 
 /** Rejects when the cluster cannot carry a change. Only a `start` writes to /etc/pve for that. */

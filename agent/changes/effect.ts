@@ -10,7 +10,7 @@ import type { TaskBegun } from '../node/task-log/record-task.ts';
 import { waitAtMost } from '../node/wait-for.ts';
 import { UNWATCHED } from '../core/procedure.ts';
 import { asNextRollout, withClusterLock, type Waiting } from '../rollout/wait-turn.ts';
-import { checkGate, checkLocalFileSystem, checkVersions } from './check-gate.ts';
+import { checkGate, checkLocalFileSystem, checkPlannedFaults, checkVersions } from './check-gate.ts';
 import type { HaRuleRequest } from './ha/ha-requests.ts';
 
 export interface Effect {
@@ -46,6 +46,7 @@ export async function withEffect<T>(
   // A node that was removed must be able to leave.
   const isGated = gate !== undefined && node.leftCluster() === null;
   if (isGated) await checkLocalFileSystem(node);
+  if (isGated && gate !== 'keep') await checkPlannedFaults();
   const isChange = task !== 'none' || gate === 'plan';
   if (isChange && allowsMixed !== true && turn !== 'node' && gate !== 'keep') await checkVersions(node);
   const checked = isGated ? () => checkGate(node, gate).then(work) : work;

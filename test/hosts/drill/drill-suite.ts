@@ -264,6 +264,8 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
             assert.ok(await until(() => view().facts.linksDown.length === rig.nodes.length, 25_000, 100));
             assert.ok(await until(() => view().health.label === 'Failure drill', 5000, 100), view().health.headline);
             await assert.rejects(app.api.planShutdown(view().id, { killAfterS: null }), namesDrill);
+            if (rig.bundleDirectory !== undefined)
+              for (const printed of await onAll('pvecm rekey 2>&1')) assert.match(printed, namesDrill);
             const mayStop = await askMayStop(app, view().id, [1]);
             assert.equal(mayStop.answer, 'no');
             assert.match(mayStop.findings.map(({ message }) => message).join(), namesDrill);
