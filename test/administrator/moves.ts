@@ -97,13 +97,16 @@ export function doTask({ site }: Desk, task: ManualTask): Move[] {
 
 /** The button "Add a node", once all nodes are online. */
 export function addSpareNode(desk: Desk): Move[] {
-  const { api, app } = desk;
+  const { api, app, site } = desk;
   const { id, members } = readCluster(desk);
   const spare = app
     .snapshot()
     .hosts.find(({ clusterId, connection }) => clusterId === null && connection.kind === 'connected');
   if (spare === undefined || members.some(({ state }) => state !== 'member')) return [];
-  const run = async (): Promise<void> =>
-    finish(desk, api.join(id, [spare.id], approve((await api.preflightJoin(id, [spare.id])).procedure)));
+  const run = async (): Promise<void> => {
+    // The last node of a cluster shows no sign of a cut cable. Whoever adds a node connects it to that one.
+    if (site.isNetworkCut()) await site.fixNetwork();
+    await finish(desk, api.join(id, [spare.id], approve((await api.preflightJoin(id, [spare.id])).procedure)));
+  };
   return [{ name: `join ${spare.host.name}`, run }];
 }

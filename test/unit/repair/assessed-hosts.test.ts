@@ -72,6 +72,21 @@ test('the last node is no fork because the removed ones return with their older 
   assert.deepEqual([isFork('first key'), isFork('own key')], [false, true]);
 });
 
+for (const [count, removed] of [
+  [2, 1],
+  [4, 2],
+] as const)
+  test(`a key that is replaced after removing ${removed} of ${count} nodes does not let their data win when they boot`, () => {
+    const cluster = new SimulatedCluster('proxmox', count);
+    const text = withoutNodes(cluster.conf, cluster.nodes.slice(-removed)).replace('version: 5', 'version: 6');
+    const key = 'new key';
+    for (const node of cluster.nodes.slice(0, -removed))
+      Object.assign(node, { key, disk: text, shared: text, loaded: { text, key, expected: null } });
+    const { assessment } = cluster.evidence();
+    assert.deepEqual([assessment.nodes.length, assessment.facts.unlisted.length], [count - removed, removed]);
+    assert.deepEqual(cluster.plan().steps, []);
+  });
+
 test('a file that could not be read is not called missing', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   const late = unreadable('timed out', 0);

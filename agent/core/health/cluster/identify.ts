@@ -183,16 +183,18 @@ export function withoutFormerNodes<R extends Reporter>(reporters: readonly R[]):
 
 /**
  * Somebody may instead have cut the nodelist down on the nodes that have quorum. No removal changes the cluster key, and none
- * leaves the majority of the votes running outside.
+ * leaves the majority of the votes running outside. A key that is replaced after a removal leaves the former nodes with an older
+ * config_version, and without quorum.
  */
 function findSignsOfFork(host: Reporter, omitted: readonly Reporter[], current: readonly Reporter[]) {
-  const { members } = host.status;
+  const { configVersion, members } = host.status;
   const isOutside = (node: MemberStatus): boolean =>
     omitted.some(({ isLive, status }) => isLive && status.localNode === node.nodeId);
   const votesOf = (some: readonly MemberStatus[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
+  const isSuperseded = !omitted.some(hasQuorum) && current.every(({ status }) => status.configVersion > configVersion);
+  const keysDiffer = current.every((other) => keyOf(other) !== null && keyOf(other) !== keyOf(host));
   return {
-    hasOtherKey:
-      keyOf(host) !== null && current.every((other) => keyOf(other) !== null && keyOf(other) !== keyOf(host)),
+    hasOtherKey: keyOf(host) !== null && keysDiffer && !isSuperseded,
     outnumbers: isMajority(votesOf(members.filter(isOutside)), votesOf(members)),
     // An edit can also raise the votes, so the nodes count.
     isMinority: current.every(({ status }) => !isMajority(status.members.length, members.length)),
