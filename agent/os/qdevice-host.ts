@@ -1,10 +1,10 @@
 /**
- * Shell scripts for the host that becomes the QDevice of a cluster. They run there as root through SSH, report on standard error, and
- * print their result on standard output. For Corosync the QDevice is Debian's corosync-qnetd, for the bundled engine our agent.
+ * Shell scripts for the host that becomes the QDevice of a cluster. They run there as root, report on standard error, and print their
+ * result on standard output. For Corosync the QDevice is corosync-qnetd, for the bundled engine our agent.
  */
 import { readScript } from './read-script.ts';
 import type { EngineKind } from '../core/conf/engines.ts';
-import { quote, withValues } from '../core/shell-word.ts';
+import { quote, quoteAll } from '../core/shell-word.ts';
 
 export interface HostStep {
   readonly title: string;
@@ -13,45 +13,72 @@ export interface HostStep {
   readonly script: string;
 }
 
-/** `greet` prints what the cluster answers; `accept` reads that answer, and prints what the nodes need. */
-export interface QDeviceRecipe {
-  readonly greet: HostStep;
-  readonly accept: HostStep;
-}
+/** The steps on a server with SSH. `accept` reads the cluster's request, and prints what the nodes need. */
+export type QDeviceRecipe = Readonly<Record<'prepare' | 'accept', HostStep>>;
 
 export const qdeviceRecipe = (engine: EngineKind, host: string, clusterName: string): QDeviceRecipe =>
   engine === 'corosync' ? qnetdRecipe(host, clusterName) : agentRecipe(host, clusterName);
 
+export const QDEVICE_KEY_SHELL = readScript('qdevice-key.sh', import.meta.url);
+
+/** Runs on a node, and prints the request for the server: a certificate request, or for the bundled engine a public key. */
+export const formatRequestScript = (engine: EngineKind, clusterName: string): string =>
+  `${QDEVICE_KEY_SHELL}\ncreate_qdevice_key && ${
+    engine === 'corosync'
+      ? `print_qdevice_request ${quote(`/CN=${clusterName.replace(/[\\/+]/g, '\\$&')}`)}`
+      : 'print_qdevice_public_key'
+  }`;
+
 const DATABASE = '/etc/corosync/qnetd/nssdb';
 
-/** The certificate tools print much that tells nothing, unless they fail. */
-const BEGIN = `set -eu; export LC_ALL=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-quietly() { said=$("$@" 2>&1) || { printf '%s\\n' "$said" >&2; exit 1; }; }`;
+/** corosync-qnetd-certutil fails if there is a CA. A new one needs a restart, and Debian runs the daemon as coroqnetd. */
+const CREATE_CA = `if corosync-qnetd-certutil -i; then chgrp -R coroqnetd ${DATABASE}; systemctl try-restart corosync-qnetd; fi >/dev/null 2>&1`;
+
+/** Prints the cluster's certificate and the CA, for qdevice-answer.ts. `print` prints the request. */
+const formatSigning = (clusterName: string, print: string): string =>
+  [
+    `${CREATE_CA}; request=$(mktemp)`,
+    'trap "rm -f $request" EXIT',
+    `${print} | base64 -d > $request`,
+    `corosync-qnetd-certutil -s -c $request -n ${quote(clusterName)}`,
+    'echo -----BEGIN CERTIFICATE-----',
+    `base64 ${quote(`${DATABASE}/cluster-${clusterName}.crt`)}`,
+    'echo -----END CERTIFICATE-----',
+    `certutil -L -d ${DATABASE} -n "QNet CA" -a`,
+  ].join(' && ');
+
+/** One line that the administrator runs on a server without SSH. It also works behind `sudo` and `docker exec NAME`. */
+export const formatServerCommand = (engine: EngineKind, clusterName: string, request: string): string =>
+  quoteAll(
+    engine === 'corosync'
+      ? ['sh', '-c', formatSigning(clusterName, `echo ${request}`)]
+      : ['/var/lib/ringmaster/current/ringmaster-agent', 'witness', 'enroll', clusterName, request],
+  );
+
+const BEGIN = 'export LC_ALL=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+/** Reads the request from standard input. */
+export const formatSigningScript = (clusterName: string): string => `${BEGIN}\n${formatSigning(clusterName, 'cat')}`;
 
 const START_QNETD_SCRIPT = readScript('start-qnetd.sh', import.meta.url);
 
 const qnetdRecipe = (host: string, clusterName: string): QDeviceRecipe => ({
-  greet: {
+  prepare: {
     title: `Install and start corosync-qnetd on ${host}`,
     command: `ssh root@${quote(host)} 'apt-get install corosync-qnetd && corosync-qnetd-certutil -i && systemctl enable --now corosync-qnetd'`,
-    script: withValues(`${BEGIN}\n${START_QNETD_SCRIPT}`, { database: DATABASE }),
+    script: `set -eu; ${BEGIN}\ncreate_ca() (set +e; ${CREATE_CA}; exit 0)\n${START_QNETD_SCRIPT}`,
   },
   accept: {
     title: 'Get a certificate for the cluster',
-    command: `corosync-qdevice-net-certutil -r -n ${quote(clusterName)} && ssh root@${quote(host)} corosync-qnetd-certutil -s -c qdevice-net-node.crq -n ${quote(clusterName)}`,
-    script: `${BEGIN}
-request=$(mktemp)
-trap 'rm -f "$request"' EXIT
-base64 -d > "$request"
-quietly corosync-qnetd-certutil -s -c "$request" -n ${quote(clusterName)}
-base64 -w 0 ${DATABASE}/cluster-${quote(clusterName)}.crt`,
+    command: `ssh root@${quote(host)} corosync-qnetd-certutil -s -c qdevice-net-node.crq -n ${quote(clusterName)}`,
+    script: formatSigningScript(clusterName),
   },
 });
 
 const HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';
 
 const agentRecipe = (host: string, clusterName: string): QDeviceRecipe => ({
-  greet: {
+  prepare: {
     title: `Install the QDevice on ${host}`,
     command: null,
     script: `test -x ${HOME}/current/ringmaster-agent || { echo 'The agent is not installed there.' >&2; exit 3; }`,

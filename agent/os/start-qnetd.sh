@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Installs and starts corosync-qnetd, and prints the certificate of its CA.
+# Installs and starts corosync-qnetd. Needs the function create_ca.
 
 if ! command -v corosync-qnetd >/dev/null; then
   command -v apt-get >/dev/null || { echo 'This host has no apt-get. Install the package corosync-qnetd by hand.' >&2; exit 3; }
@@ -7,7 +7,7 @@ if ! command -v corosync-qnetd >/dev/null; then
   apt-get update -o DPkg::Lock::Timeout=60 >&2 || :
   apt-get install -y --no-install-recommends -o DPkg::Lock::Timeout=60 corosync-qnetd >&2
 fi
-[ -f "$database/qnetd-cacert.crt" ] || quietly corosync-qnetd-certutil -i
+create_ca
 if [ -d /run/systemd/system ]; then
   systemctl enable --quiet corosync-qnetd >&2
   systemctl start corosync-qnetd >&2
@@ -15,4 +15,3 @@ elif ! pidof corosync-qnetd >/dev/null; then
   mkdir -p /run/corosync-qnetd
   corosync-qnetd </dev/null >/dev/null 2>&1
 fi
-base64 -w 0 "$database/qnetd-cacert.crt"

@@ -227,9 +227,9 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
   /** Says what a QDevice at this address would do, and changes nothing. Rejects when it is not possible. */
-  planQDevice(request: QDeviceRequest): Promise<QDevicePlan>;
-  /** Answers what the QDevice's host has told first. Its own answer then is part of `addQDevice`. */
-  greetQDevice(request: QDeviceRequest & { readonly greeting: string }): Promise<string>;
+  planQDevice(request: QDeviceRequest & Pick<AddQDeviceRequest, 'isPasted'>): Promise<QDevicePlan>;
+  /** Makes the request for a QDevice host with SSH. The answer of that host is part of `addQDevice`. */
+  greetQDevice(request: QDeviceRequest): Promise<string>;
   /** Resolves when the QDevice votes for every node. After a failure every node rolls back. */
   addQDevice(operation: string, request: AddQDeviceRequest): Promise<void>;
   removeQDevice(operation: string, author: string): Promise<void>;

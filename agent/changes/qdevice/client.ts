@@ -11,7 +11,7 @@ import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../core/result.ts';
 import type { Packages, TreeAccess } from '../../node/node.ts';
 import { installQdevice } from '../../node/packages/install.ts';
-import { forgetCertificates, importCertificates } from '../../node/qdevice/certificates.ts';
+import { forgetCertificates, hasImported, importCertificates } from '../../node/qdevice/certificates.ts';
 import { readCredentials } from '../../node/qdevice/credentials.ts';
 import { addedBy } from '../../core/rollout/kinds/conf-change.ts';
 
@@ -128,6 +128,12 @@ export function openQDeviceClient(ports: QDeviceClientPorts): QDeviceClient {
     }
   };
 
+  const hasNewCertificates = (): Promise<boolean> =>
+    readCredentials(tree).then(
+      (credentials) => credentials?.kind === 'certificate' && !hasImported(credentials),
+      () => false,
+    );
+
   const start = async (device: QuorumDevice): Promise<void> => {
     const lacking = await equip();
     if (lacking !== null) return say('warning', `the QDevice ${device.host} cannot be used: ${lacking}`);
@@ -196,7 +202,8 @@ export function openQDeviceClient(ports: QDeviceClientPorts): QDeviceClient {
     keep: async (text) => {
       await follow(text);
       const device = deviceOf(text);
-      if (device === null || engine.status().state.kind !== 'operational' || contact()?.client === 'answers') {
+      const isWell = contact()?.client === 'answers' && (contact()?.votes === true || !(await hasNewCertificates()));
+      if (device === null || engine.status().state.kind !== 'operational' || isWell) {
         repairAt = null;
         return;
       }

@@ -2,14 +2,13 @@
 import { dialectOfEngine } from '../../core/conf/engines.ts';
 import { forecastVotes } from '../../core/conf/voting.ts';
 import { counted } from '../../core/counted.ts';
-import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../core/conf/index.ts';
+import { deviceOf, fitExpectedVotes, hasHalves, withoutDevice } from '../../core/conf/index.ts';
+import { withNewDevice, type NewDevice } from '../../core/conf/device-settings.ts';
 import { SEE_STATUS } from '../../core/conf/repair-advice.ts';
 import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 
-export interface QDeviceRequest {
-  /** Name or address at which every node reaches the QDevice. */
-  readonly host: string;
+export interface QDeviceRequest extends NewDevice {
   /** Set the QDevice up also for an odd number of votes, where the nodes can decide without it. */
   readonly force: boolean;
 }
@@ -18,10 +17,11 @@ export interface QDeviceRequest {
 export function withQDevice(
   status: EngineStatus,
   present: string,
-  { host, force }: QDeviceRequest,
+  request: QDeviceRequest,
 ): Result<string | null, string> {
+  const { force, host, port } = request;
   const device = deviceOf(present);
-  if (device?.host === host) return ok(null);
+  if (device?.host === host && device.port === (port ?? device.port)) return ok(null);
   if (device !== null)
     return err(`the cluster already has a QDevice, ${device.host}: remove it first ("pvecm qdevice remove")`);
   const own = status.members.find(
@@ -51,7 +51,7 @@ export function withQDevice(
     return err(
       `${nameOfMember(weighted)} has ${counted(weighted.votes, 'vote')}, but the QDevice requires one vote per node: set its quorum_votes to 1 first`,
     );
-  return ok(fitExpectedVotes(withDevice(present, host)));
+  return ok(fitExpectedVotes(withNewDevice(present, request)));
 }
 
 /** The corosync.conf without its QDevice; null when there is none. */

@@ -13,12 +13,13 @@ import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { qdeviceRecipe } from '../../os/qdevice-host.ts';
 import type { Node } from '../../node/node.ts';
-import { installQdevice, whyNoQdevice } from '../../node/packages/install.ts';
+import { whyNoQdevice } from '../../node/packages/install.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import type { Stage } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
-import { requestCertificate, takeCertificate } from '../../node/qdevice/certificates.ts';
-import { removeCredentials, writeCredentials } from '../../node/qdevice/credentials.ts';
+import { forgetRequest, requestCertificate, takeAnswer } from '../../node/qdevice/request.ts';
+import { until } from '../../os/wait.ts';
+import { readCredentials, type QDeviceCredentials, removeCredentials, writeCredentials } from '../../node/qdevice/credentials.ts';
 import { qdeviceSentences, withoutQDevice, withQDevice, type QDeviceRequest } from './plan.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -37,9 +38,10 @@ export interface QDevicePlan extends WithDependents {
 }
 
 export interface AddQDeviceRequest extends QDeviceRequest {
-  /** The greeting of the QDevice's host, and its answer to the letter that `greetQDevice` has written. */
-  readonly greeting: string;
+  /** The output of the QDevice's host for the request of this node. */
   readonly answer: string;
+  /** The host has no SSH. The administrator has run the command there, and the app has made the request. */
+  readonly isPasted?: boolean;
   readonly author: string;
 }
 
@@ -50,6 +52,11 @@ const EQUIP_MS = 240_000;
  * Time for systemd to start or stop corosync-qdevice beside the engine: on a busy host that took more than 12 s. Milliseconds.
  */
 const CLIENT_MS = 45_000;
+
+/** A node tries its client again after half a minute (client.ts). */
+const RENEWAL_MS = 90_000;
+
+const RENEW = { id: 'renew', title: 'Give all nodes the new credentials, and wait for the QDevice vote', command: null };
 
 const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly PlannedStep[] => [
   { id: 'begin', title: 'Check that all nodes are online', command: 'pvecm status' },
@@ -75,7 +82,7 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
 ];
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
-export async function planQDevice(node: Node, request: QDeviceRequest): Promise<QDevicePlan> {
+export async function planQDevice(node: Node, request: QDeviceRequest & Pick<AddQDeviceRequest, 'isPasted'>): Promise<QDevicePlan> {
   const { present, status } = await changeableConf(node);
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
@@ -84,8 +91,8 @@ export async function planQDevice(node: Node, request: QDeviceRequest): Promise<
   const dependents = await consentOfDependents(node, status, changes);
   const lack = status.engine === BUNDLED ? null : whyNoQdevice(node.packages);
   if (lack !== null) throw new Error(lack);
-  const { greet, accept } = qdeviceRecipe(status.engine, request.host, status.clusterName);
-  const onHost = [greet, accept].map(({ title, command }) => ({ id: title, title, command }));
+  const { prepare, accept } = qdeviceRecipe(status.engine, request.host, status.clusterName);
+  const onHost = (request.isPasted === true ? [] : [prepare, accept]).map(({ title, command }) => ({ id: title, title, command }));
   return {
     host: request.host,
     clusterName: status.clusterName,
@@ -93,7 +100,7 @@ export async function planQDevice(node: Node, request: QDeviceRequest): Promise<
     changes: text !== null,
     dependents,
     sentences: qdeviceSentences(text ?? present, status),
-    steps: [...onHost, ...stepsFor(node, request.host)],
+    steps: [...onHost, ...(text === null ? [RENEW] : stepsFor(node, request.host))],
   };
 }
 
@@ -103,55 +110,53 @@ function newText(status: EngineStatus, present: string, request: QDeviceRequest)
   return made.value;
 }
 
-/**
- * Answers the greeting of the QDevice's host: for Corosync its authority, with the cluster's request for a certificate; for the
- * bundled engine nothing, with the cluster's name and a new key.
- */
-export async function greetQDevice(
-  node: Node,
-  request: QDeviceRequest & { readonly greeting: string },
-): Promise<string> {
+/** The request for a QDevice host with SSH: for Corosync a certificate request, for the bundled engine the cluster's name and a new key. */
+export async function greetQDevice(node: Node, request: QDeviceRequest): Promise<string> {
   const { present, status } = await changeableConf(node);
   newText(status, present, request);
   const clusterName = modelOf(present).totem.clusterName ?? '';
-  if (status.engine === BUNDLED) return `${clusterName} ${randomBytes(KEY_BYTES).toString('base64')}`;
-  await installQdevice(node, () => undefined, null);
-  return requestCertificate(clusterName, request.greeting);
+  return status.engine === BUNDLED
+    ? `${clusterName} ${randomBytes(KEY_BYTES).toString('base64')}`
+    : requestCertificate(clusterName);
 }
 
 /**
- * Resolves when the QDevice votes for every node; to false when it did so already. Rejects with what went wrong; the nodes are
- * then as before.
+ * Resolves when the QDevice votes for every node; to false when corosync.conf had it already, and only the credentials are new. Rejects
+ * with what went wrong; the nodes are then as before.
  */
 export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher: Watcher): Promise<boolean> {
-  const { author, host } = request;
-  const back = 'Restore the previous corosync.conf on all nodes';
-  let written = false;
+  const { answer, author, host, isPasted } = request;
+  const { present, status } = await changeableConf(self);
+  const text = newText(status, present, request);
+  const isSharedKey = status.engine === BUNDLED && isPasted !== true;
+  const credentials: QDeviceCredentials = isSharedKey
+    ? { kind: 'key', key: answer }
+    : await takeAnswer(status.engine, modelOf(present).totem.clusterName ?? '', answer);
+  const earlier = await readCredentials(self.tree);
+  await writeCredentials(self.tree, credentials);
   try {
-    const added = await rollOut(
-      self,
-      { steps: stepsFor(self, host), asked: `Set up ${host} as the QDevice`, author, back },
-      watcher,
-      async () => {
-        const { present, status } = await changeableConf(self);
-        const text = newText(status, present, request);
-        if (text !== null) {
-          const isKey = status.engine === BUNDLED;
-          await writeCredentials(
-            self.tree,
-            isKey ? { kind: 'key', key: request.answer } : await takeCertificate(request.greeting, request.answer),
-          );
-          written = true;
-        }
-        return { text, status, present };
-      },
-    );
-    if (added) self.log('notice', `${author} set up ${host} as the QDevice of the cluster`);
-    return added;
+    if (text === null) await new Procedure([RENEW], watcher).step(RENEW.id, () => waitForVote(self, host));
+    else {
+      const back = 'Restore the previous corosync.conf on all nodes';
+      const change = { steps: stepsFor(self, host), asked: `Set up ${host} as the QDevice`, author, back };
+      await rollOut(self, change, watcher, async () => ({ text, status, present }));
+    }
   } catch (error) {
-    if (written) await removeCredentials(self.tree).catch(() => undefined);
+    await (earlier === null ? removeCredentials(self.tree) : writeCredentials(self.tree, earlier)).catch(() => undefined);
     throw error;
   }
+  if (!isSharedKey) await forgetRequest();
+  self.log('notice', `${author} set up ${host} as the QDevice of the cluster`);
+  return text !== null;
+}
+
+async function waitForVote({ engine }: Node, host: string): Promise<void> {
+  const hasVote = (): boolean => {
+    const members = engine.status()?.quorum.witness?.members ?? [];
+    return members.length > 0 && members.every(({ votes }) => votes);
+  };
+  if (!(await until(hasVote, RENEWAL_MS, 500)))
+    throw new Error(`the QDevice ${host} is not voting with the new credentials: check that it runs, and that the answer came from it`);
 }
 
 /** Null when there is no QDevice. Rejects with a sentence that says why it cannot be done. Changes nothing. */

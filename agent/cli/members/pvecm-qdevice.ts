@@ -108,22 +108,22 @@ async function setUpFrom(
   watcher: Watcher,
 ): Promise<boolean> {
   const onHost = rootAt(access, { what: 'the installation', command: 'pvecm qdevice setup' });
-  const { greet, accept } = qdeviceRecipe(engine, host, clusterName);
+  const { prepare, accept } = qdeviceRecipe(engine, host, clusterName);
   const procedure = new Procedure(
     [
-      { id: 'host', title: greet.title, command: greet.command },
+      { id: 'host', title: prepare.title, command: prepare.command },
       { id: 'certificate', title: accept.title, command: accept.command },
     ],
     watcher,
   );
-  const greeting = await procedure.step('host', async (say) => {
+  await procedure.step('host', async (say) => {
     if (engine === BUNDLED) await sendAgent(onHost, say);
-    return onHost(greet.script);
+    await onHost(prepare.script);
   });
   const reply = await procedure.step('certificate', async () =>
-    onHost(accept.script, await greetQDevice(node, { host, force, greeting })),
+    onHost(accept.script, await greetQDevice(node, { host, force })),
   );
-  return addQDevice(node, { host, force, greeting, answer: reply, author: authorOf(node) }, watcher);
+  return addQDevice(node, { host, force, answer: reply, author: authorOf(node) }, watcher);
 }
 
 /** Gives a host without our agent the one of this node. */

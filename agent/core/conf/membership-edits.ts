@@ -78,7 +78,7 @@ function copyNodeSettings(draft: string, node: ConfNode, merged: string): string
 }
 
 /** The setup has decided the host. Other settings that were typed, such as the algorithm, stay in the draft. */
-function copyDeviceSettings(draft: string, merged: string): string {
+export function copyDeviceSettings(draft: string, merged: string): string {
   const [typed] = sectionsAt(parse(draft), 'quorum.device');
   if (typed === undefined) return merged;
   let text = merged;

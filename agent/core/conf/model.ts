@@ -45,7 +45,7 @@ export interface QuorumDevice {
 }
 
 /** TCP port of corosync-qnetd(8). */
-const QNETD_PORT = 5403;
+export const QNETD_PORT = 5403;
 
 export interface CorosyncConf {
   readonly totem: {

@@ -1,10 +1,13 @@
 /** Predicts corosync.conf after a join or a removal, as the cluster's tool writes it. Plans and the diagram both use it. Pure. */
 import { ok, type Result } from '../result.ts';
-import { deviceOf, fitExpectedVotes, withDevice, withoutDevice } from './device.ts';
-import { addNode, removeNode, type NewNode } from './edits.ts';
+import { deviceOf, fitExpectedVotes, withoutDevice } from './device.ts';
+import { withNewDevice } from './device-settings.ts';
+import { addNode, removeKey, removeNode, type NewNode } from './edits.ts';
 import { fitTwoNode } from './fit-quorum.ts';
 import { model } from './model.ts';
-import { parse } from './syntax.ts';
+import { entryAt, parse } from './syntax.ts';
+
+const NET = 'quorum.device.net';
 
 type Edited = Result<string, string>;
 
@@ -40,8 +43,14 @@ export function whyNotRenewed(before: string, after: string): string | null {
     : null;
 }
 
-/** Proxmox VE needs its QDevice removed before the nodes change, and set up again afterwards. */
-export function renewDevice(before: string, after: string, host = deviceOf(before)?.host): string {
-  if (deviceOf(before) === null || host === undefined) return after;
-  return whyNotRenewed(before, after) === null ? withDevice(withoutDevice(after), host) : withoutDevice(after);
+/** Proxmox VE needs its QDevice removed before the nodes change, and set up again afterwards. Its algorithm follows the node count. */
+export function renewDevice(before: string, after: string): string {
+  const host = deviceOf(before)?.host;
+  if (host === undefined) return after;
+  if (whyNotRenewed(before, after) !== null) return withoutDevice(after);
+  const settings = removeKey(removeKey(before, 'quorum.device', 'votes'), NET, 'algorithm');
+  const tieBreaker = Number(entryAt(parse(before), NET, 'tie_breaker')?.value);
+  const hasLeft = tieBreaker > 0 && !model(parse(after)).nodelist.some(({ nodeId }) => nodeId === tieBreaker);
+  const drawn = hasLeft ? removeKey(settings, NET, 'tie_breaker') : settings;
+  return withNewDevice(withoutDevice(after), { host, drawn });
 }

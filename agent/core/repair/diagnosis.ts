@@ -90,6 +90,7 @@ function toFinding(same: readonly RepairCause[], effects: readonly Finding[], fo
     remedy: {
       text: [...(links.length > 0 ? forecast : []), ...advice].join(' '),
       ...(links.length > 0 && { task: { kind: 'fix-network' } }),
+      ...(same[0]?.action && { action: same[0].action }),
       ...(steps.length > 0 && { steps, isManual: true }),
     },
   });

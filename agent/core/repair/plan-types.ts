@@ -1,6 +1,6 @@
 /** The output of the repair planner. The page shows it as it is. */
 import type { Diagnostic } from '../conf/index.ts';
-import type { Evidence, Finding } from '../health/finding.ts';
+import type { Action, Evidence, Finding } from '../health/finding.ts';
 import type { ServiceName } from './evidence.ts';
 
 /**
@@ -74,6 +74,8 @@ export interface RepairCause {
   readonly isOfChoice?: true;
   /** Set when the steps do not fix this cause: what the administrator can do. */
   readonly advice: string | null;
+  /** The dialog that follows that advice. */
+  readonly action?: Action;
   /** The commands for that advice, in their order. The administrator runs them as root; the app never does. */
   readonly commands?: readonly ManualCommand[];
   /** It says whose data wins when the network works again, which `keepData` can change. */
@@ -157,7 +159,8 @@ type SubjectAction =
         | 'replace-database'
         | 'update-certificates';
     }
-  | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' | 'copy-certificates' }
+  | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' }
+  | { readonly kind: 'encrypt-certificates' | 'copy-certificates' }
   | { readonly kind: 'restore-files' | 'reset-database' | 'rejoin' | 'separate-clone' }
   | { readonly kind: 'remove-qdevice-client' };
 

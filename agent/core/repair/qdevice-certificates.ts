@@ -6,10 +6,10 @@ import { model, parse } from '../conf/index.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { hasQDeviceVote } from './host.ts';
+import { NODE_CERTIFICATES, TRANSFER } from './qdevice-transfer.ts';
 import type { Member } from './roster.ts';
 import { commandOn, stepOn, type NamedHost, type Step } from './step.ts';
 
-export const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
 export const SERVER_CERTIFICATES = '/etc/corosync/qnetd/nssdb';
 
 interface CertificateRepair {
@@ -24,10 +24,10 @@ const TLS_ERROR = /certificate|SSL peer|SSL_ERROR|SEC_ERROR/i;
 
 function findFault({ node }: Member, ca: string | null, host: string): string | null {
   const { certificates, log } = node;
-  if (hasQDeviceVote(node) || certificates === undefined) return null;
+  if (hasQDeviceVote(node)) return null;
   if (certificates === null) return 'It has no QDevice certificates.';
-  if (!certificates.isValid) return 'Its cluster certificate is missing or has expired.';
-  if (ca !== null) return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
+  if (certificates?.isValid === false) return 'Its cluster certificate is missing or has expired.';
+  if (ca !== null && certificates !== undefined) return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
   const line = log.slice(-5).findLast((text) => text.includes('qdevice') && TLS_ERROR.test(text));
   return line === undefined ? null : `Its client reports a certificate error: ${line}`;
 }
@@ -66,23 +66,33 @@ function issueSteps(first: Member, server: NamedHost, clusterName: string, backu
   ];
 }
 
-const copyStep = (member: Member, source: Member, backupDirectory: string): Step =>
+const ENCRYPTED = '/run/ringmaster-qdevice.cms';
+
+const copySteps = (member: Member, source: Member, backupDirectory: string): Step[] => [
+  stepOn(
+    source,
+    { kind: 'encrypt-certificates' },
+    `Encrypt the QDevice certificates for ${member.name}`,
+    `${TRANSFER.encrypt} > ${ENCRYPTED}`,
+    commandOn(member, TRANSFER.offer),
+  ),
   stepOn(
     member,
     { kind: 'copy-certificates' },
     `Copy the QDevice certificates from ${source.name}`,
-    `${RECEIVE}\ntar -tf "$file" >/dev/null || exit\n${formatCertificateRemoval(backupDirectory)}\ntar -C / -xpf "$file"`,
-    commandOn(source, `tar -C / -cf - ${NODE_CERTIFICATES.slice(1)} | base64`),
-  );
+    `${TRANSFER.decrypt}\n${formatCertificateRemoval(backupDirectory)}\n${TRANSFER.unpack}`,
+    commandOn(source, `cat ${ENCRYPTED} && rm ${ENCRYPTED}`),
+  ),
+];
 
 export function planCertificates(
   text: string,
   members: readonly Member[],
-  { dialect, kind, name, qnetd }: ClusterEvidence,
+  { dialect, name, qnetd }: ClusterEvidence,
   backupDirectory: string,
 ): CertificateRepair {
   const { device } = model(parse(text)).quorum;
-  const usesTls = device !== null && !/^\s*tls\s*:\s*off\b/m.test(text) && dialect !== 'bundled' && kind !== 'agent';
+  const usesTls = device !== null && !/^\s*tls\s*:\s*off\b/m.test(text) && dialect !== 'bundled';
   const voter = members.find(({ node }) => hasQDeviceVote(node) && node.certificates?.isValid === true);
   const ca = qnetd?.ca ?? voter?.node.certificates?.ca ?? null;
   const faults = new Map(
@@ -97,14 +107,14 @@ export function planCertificates(
     certificates?.isValid === true && (ca === null || certificates.ca === ca);
   const source = members.find((member) => !faults.has(member) && isGood(member));
   if (source !== undefined)
-    return { faults, steps: [first, ...others].map((member) => copyStep(member, source, backupDirectory)) };
+    return { faults, steps: [first, ...others].flatMap((member) => copySteps(member, source, backupDirectory)) };
   if (qnetd === null || qnetd.ca === null) return { faults, steps: [] };
   const server = { name: qnetd.name, node: qnetd };
   return {
     faults,
     steps: [
       ...issueSteps(first, server, name, backupDirectory),
-      ...others.map((member) => copyStep(member, first, backupDirectory)),
+      ...others.flatMap((member) => copySteps(member, first, backupDirectory)),
     ],
   };
 }

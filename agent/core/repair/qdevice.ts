@@ -23,6 +23,8 @@ export interface QDeviceRepair extends Findings {
 
 const NONE = { willVote: false, startsServer: false, restarting: [], steps: [] };
 
+const withReconnection = (cause: RepairCause): RepairCause => ({ ...cause, action: { kind: 'add-qdevice' } });
+
 /** A new setup fails while the old certificates exist. */
 function listRemovalSteps(members: readonly Member[], backupDirectory: string): Step[] {
   const command = `SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync-qdevice || exit
@@ -92,13 +94,18 @@ export function planQDevice(
   }
   if (isBundled) {
     if (!isEntitled) return NONE;
+    if (!isVoting && silent.every(({ node }) => node.reachesQnetd === true)) {
+      const advice = 'If it has lost the key of this cluster, for example in a new container, reconnect the QDevice.';
+      const title = `The QDevice server ${device.host} accepts connections, but does not vote`;
+      return { ...NONE, causes: report(silent, title, { advice }).map(withReconnection) };
+    }
     // The finding of the QDevice says the same, and has this command.
     const causes = causeOn('qdevice', silent, 'The QDevice is not voting for', [], 'Its status shows why.');
     return { ...NONE, willVote: silent.length === 0, causes };
   }
   const { faults, steps } = planCertificates(text, members, evidence, backupDirectory);
   const faulty = [...faults].filter(([{ node }]) => node.cleared === undefined);
-  const advice = `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section of corosync.conf.`;
+  const advice = `Reconnect the QDevice, so that ${device.host} signs a new certificate. A container loses its CA unless /etc/corosync is a volume.`;
   const certificates = diagnosed(
     causeOn(
       'qdevice',
@@ -110,7 +117,7 @@ export function planQDevice(
     'Renew the QDevice certificates on',
   );
   if (faulty.length > 0 && steps.length === 0)
-    return { ...NONE, willVote: isVoting, isBlocked: true, causes: certificates };
+    return { ...NONE, willVote: isVoting, isBlocked: true, causes: certificates.map(withReconnection) };
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
   const causes = startsServer

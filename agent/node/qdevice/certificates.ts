@@ -1,6 +1,6 @@
-/** The certificates of corosync-qdevice on this node. Debian's own tool makes and imports them: it knows one folder only. */
+/** The certificates of corosync-qdevice on this node. Debian's own tool imports them: it knows one folder only. */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
@@ -47,29 +47,15 @@ async function newDatabase(authority: string): Promise<void> {
   await withFile(authority, (file) => tool('-i', '-c', file));
 }
 
-/** Makes a key for the cluster on this node, and returns the request that the QDevice's host signs. Base64. */
-export async function requestCertificate(clusterName: string, authority: string): Promise<string> {
-  await newDatabase(authority);
-  await tool('-r', '-n', clusterName);
-  return readFileSync(join(DATABASE, 'qdevice-net-node.crq')).toString('base64');
-}
-
-/** Takes the signed certificate, and returns what the other nodes need. */
-export async function takeCertificate(authority: string, signed: string): Promise<QDeviceCertificate> {
-  await withFile(signed, (file) => tool('-M', '-c', file));
-  const cluster = readFileSync(join(DATABASE, 'qdevice-net-node.p12')).toString('base64');
-  const credentials = { kind: 'certificate', authority, cluster } as const;
-  replaceFile(MARK, digestOf(credentials));
-  return credentials;
-}
+export const hasImported = (credentials: QDeviceCertificate): boolean =>
+  readFileOrNull(MARK)?.toString() === digestOf(credentials);
 
 /** Imports them, unless this node has them. */
 export async function importCertificates(credentials: QDeviceCertificate): Promise<void> {
-  const digest = digestOf(credentials);
-  if (readFileOrNull(MARK)?.toString() === digest) return;
+  if (hasImported(credentials)) return;
   await newDatabase(credentials.authority);
   await withFile(credentials.cluster, (file) => tool('-m', '-c', file));
-  replaceFile(MARK, digest);
+  replaceFile(MARK, digestOf(credentials));
 }
 
 /** Removes the database, if it is ours. */

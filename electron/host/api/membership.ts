@@ -73,7 +73,18 @@ export interface RemovalPlan extends AgentRemovalPlan {
 /** `procedure` is set on clusters without our agent. */
 export interface QDevicePlan extends AgentQDevicePlan {
   readonly procedure?: ProcedurePlan;
+  /** The setup can start only with the output of the server. */
+  readonly needsAnswer: boolean;
 }
+
+/**
+ * A host of the app, or a server without SSH. `answer` is the output of the command that `requestQDevice` gives for it. It may be empty
+ * if the nodes have kept certificates of that server. `drawn`: a corosync.conf whose other settings of the QDevice are copied.
+ */
+export type QDeviceServer = { readonly port?: number | undefined; readonly drawn?: string | undefined } & (
+  | { readonly hostId: string }
+  | { readonly address: string; readonly answer: string }
+);
 
 export type { AddressChangeRequest };
 
@@ -138,10 +149,12 @@ export interface MembershipCalls extends AddressCalls {
   setStandby(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
   /** Asks the nodes for everything that the page cannot know about stopping this node, and `alongWith` at the same time. Changes nothing. */
   askBeforeStop(clusterId: string, nodeId: number, alongWith?: readonly number[]): Promise<StopDetails>;
-  /** Plans this host as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
-  planQDevice(clusterId: string, hostId: string): Promise<QDevicePlan>;
-  /** Installs the QDevice on the host, and has the nodes ask it. */
-  addQDevice(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  /** Creates a key on one node, unless it has one. Resolves to the command for a QDevice server without SSH. */
+  requestQDevice(clusterId: string): Promise<string>;
+  /** Plans this server as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
+  planQDevice(clusterId: string, server: QDeviceServer): Promise<QDevicePlan>;
+  /** Has the nodes ask this server for its vote. If it is their QDevice already, they get new certificates. */
+  addQDevice(clusterId: string, server: QDeviceServer, answers?: PlanAnswers): Promise<{ operation: string }>;
   removeQDevice(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;

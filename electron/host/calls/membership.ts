@@ -1,9 +1,11 @@
 /** The calls that create and dissolve clusters, add and remove members and QDevices, and put a node in standby. */
 import * as z from 'zod';
+import type { QDeviceServer } from '../api.ts';
 import { standAlone } from '../drivers/agent/single-host.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import type { DriverContext, Features, Method } from '../drivers/driver.ts';
+import { listServerHosts, requestQDevice } from '../drivers/qdevice-request.ts';
 import { withWork } from '../drivers/stop-work.ts';
 import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
@@ -50,6 +52,24 @@ const createRequest = z.object({
     .min(0, 'Votes cannot be negative.')
     .max(255, 'A node can have at most 255 votes.'),
 });
+
+const PORT_RANGE = 'The port must be a whole number between 1 and 65535.';
+const deviceSettings = {
+  port: z.int(PORT_RANGE).min(1, PORT_RANGE).max(65_535, PORT_RANGE).optional(),
+  drawn: z.string().max(1_000_000).optional(),
+};
+const qdeviceServer = z.union([
+  z.strictObject({ ...deviceSettings, hostId: id }),
+  z.strictObject({ ...deviceSettings, address, answer: z.string().max(1_000_000, 'The output is too long.') }),
+]);
+
+const unmixedServer =
+  <Args extends readonly [QDeviceServer, ...unknown[]], Value>(method: Method<Args, Value>): Method<Args, Value> =>
+  (context, clusterId, ...args) => {
+    const [server] = args;
+    refuseMixing([clusterId, 'hostId' in server ? server.hostId : server.address]);
+    return method(context, clusterId, ...args);
+  };
 
 /** No real host enters a cluster of the demo, and no simulated host a real cluster. */
 const unmixed =
@@ -140,15 +160,20 @@ export const membershipCalls = {
     permission: 'always',
     run: byFeature('dissolution', (feature) => feature.dependents),
   },
+  requestQDevice: {
+    input: z.tuple([id]),
+    permission: 'add-qdevice',
+    run: byFeature('qdevice', () => requestQDevice),
+  },
   planQDevice: {
-    input: z.tuple([id, id]),
+    input: z.tuple([id, qdeviceServer]),
     permission: 'always',
-    run: unmixed(byFeature('qdevice', (feature) => gated('plan', needingAllNodes(feature.planQDevice)))),
+    run: unmixedServer(byFeature('qdevice', (feature) => gated('plan', needingAllNodes(feature.planQDevice)))),
   },
   addQDevice: {
-    input: z.tuple([id, id, answers]),
-    permission: (_clusterId, hostId) => ({ action: 'add-qdevice', hostIds: [hostId] }),
-    run: starts(unmixed(byFeature('qdevice', (feature) => gated('start', feature.addQDevice)))),
+    input: z.tuple([id, qdeviceServer, answers]),
+    permission: (_clusterId, server) => ({ action: 'add-qdevice', hostIds: listServerHosts(server) }),
+    run: starts(unmixedServer(byFeature('qdevice', (feature) => gated('start', feature.addQDevice)))),
   },
   planQDeviceRemoval: {
     input: z.tuple([id]),

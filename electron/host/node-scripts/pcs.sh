@@ -40,10 +40,8 @@ print_pcs_facts() {
       *) echo 'account has-password' ;;
     esac
   fi
-  for side in qnetd qdevice/net; do
-    [ ! -e "/etc/corosync/$side/nssdb/cert9.db" ] && [ ! -e "/etc/corosync/$side/nssdb/cert8.db" ] || echo "certificates $side"
-  done
-  limited 10 corosync-qnetd-tool -l 2>/dev/null | sed -n 's/^Cluster "\(.*\)":$/serves \1/p'
+  database=/etc/corosync/qdevice/net/nssdb
+  [ ! -e "$database/cert9.db" ] && [ ! -e "$database/cert8.db" ] || echo 'certificates qdevice/net'
   for name in SBD_DEVICE SBD_WATCHDOG_DEV; do echo "$name $(last_setting "$name" /etc/default/sbd /etc/sysconfig/sbd)"; done
 }
 

@@ -3,6 +3,7 @@ import { GUEST_LOCKS_SHELL } from '../../../agent/core/tool-output/guest-locks.t
 import { RUNNING_GUESTS_SHELL } from '../../../agent/core/tool-output/proxmox-guests.ts';
 import { WATCHDOG_SHELL } from '../../../agent/core/tool-output/proxmox-ha.ts';
 import { COPY_DATABASE } from '../../../agent/core/tool-output/pve-database.ts';
+import { QDEVICE_KEY_SHELL } from '../../../agent/os/qdevice-host.ts';
 import { readScript } from '../../../agent/os/read-script.ts';
 
 export { TRIAL_DIRECTORY } from '../../../agent/core/health/observation/trial-state.ts';
@@ -26,7 +27,7 @@ export const TIMER_SERVICE_SHELL = readScript('timer-service.sh', import.meta.ur
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh', import.meta.url);
 export const PROXMOX_DATABASE_SHELL = `${COPY_DATABASE}${readScript('proxmox-database.sh', import.meta.url)}`;
 export const PROBE_TCP_SHELL = readScript('probe-tcp.sh', import.meta.url);
-export const QDEVICE_SHELL = `${SSH_TRUST_SHELL}${PROBE_TCP_SHELL}${readScript('qdevice.sh', import.meta.url)}`;
+export const QDEVICE_SHELL = `${SSH_TRUST_SHELL}${PROBE_TCP_SHELL}${QDEVICE_KEY_SHELL}${readScript('qdevice.sh', import.meta.url)}`;
 export const STANDALONE_SHELL = `${STACK_SHELL}print_watchdog() { ${WATCHDOG_SHELL}; }
 list_running_guests() { ${RUNNING_GUESTS_SHELL}; }
 ${readScript('standalone.sh', import.meta.url)}`;
@@ -88,6 +89,7 @@ export const LIBRARIES: Readonly<Record<string, string>> = Object.fromEntries(
     'proxmox-database.sh': PROXMOX_DATABASE_SHELL,
     'probe-tcp.sh': PROBE_TCP_SHELL,
     'qdevice.sh': QDEVICE_SHELL,
+    'qdevice-key.sh': QDEVICE_KEY_SHELL,
     'standalone.sh': STANDALONE_SHELL,
     'separate.sh': SEPARATE_SHELL,
     'address-facts.sh': ADDRESS_FACTS_SHELL,

@@ -61,7 +61,10 @@ function offerAction(action: Extract<Effect, Action>, { hosts }: PageState, clus
       if (newLink(cluster) === null) return [];
       return capabilities.changeLive ? change('Add a link…') : editConf;
     case 'add-qdevice':
-      return change('Add a QDevice…', capabilities.changeQDevice);
+      return change(
+        cluster.quorum.witness === undefined ? 'Add a QDevice…' : 'Reconnect the QDevice…',
+        capabilities.changeQDevice,
+      );
     case 'set-up-fencing':
       return change('Set up fencing…', capabilities.procedures.fencing.unavailable === undefined);
     case 'review-set-aside':

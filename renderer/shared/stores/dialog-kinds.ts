@@ -96,11 +96,11 @@ export type OpenDialog =
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'may-stop'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'standby' | 'mark-off' | 'wake'; readonly clusterId: string; readonly nodeId: number }
-  /** `typed`: the QDevice host that a draft of corosync.conf names, and a sentence about its other settings. */
+  /** `typed`: the QDevice host that a draft of corosync.conf names, and a sentence about its other settings. The setup copies those of `drawn`. */
   | {
       readonly kind: 'add-qdevice';
       readonly clusterId: string;
-      readonly typed?: { readonly host: string; readonly note: string };
+      readonly typed?: { readonly host: string; readonly port?: number; readonly note: string; readonly drawn?: string };
     }
   | { readonly kind: 'remove-qdevice'; readonly clusterId: string }
   /** `link`: null to add one. */

@@ -58,7 +58,7 @@ test('a split brain refuses Keep and every new change, but not the rollback', as
     () => api.join(id, [spare]),
     () => api.planRemoval(id, [1]),
     () => api.removeNodes(id, [1], true),
-    () => api.addQDevice(id, spare),
+    () => api.addQDevice(id, { hostId: spare }),
     () => api.removeQDevice(id),
     () => api.changeLive(id, { kind: 'remove-link', link: 1 }),
     () => api.dissolve(id),

@@ -300,7 +300,7 @@ test('two nodes get a QDevice, with which one of them goes on alone, and notices
   await demo.done(demo.api.removeNodes(id, [2], false));
   await demo.waitFor('two', () => isWhole('demo1 demo3') && demo.cluster().members.length === 2);
   await inSync('demo1', 'demo3');
-  await demo.done(demo.api.addQDevice(id, demo.hostId('spare1')));
+  await demo.done(demo.api.addQDevice(id, { hostId: demo.hostId('spare1') }));
   await demo.api.labKill('demo3');
   await demo.waitFor('one node that writes', () => isWhole('demo1'));
   assert.deepEqual(await write('demo1', 'with-witness', 'yes'), { kind: 'done' });

@@ -1,7 +1,7 @@
 /** Proofs for the QDevice. Those that need one add it through the app, and leave it for the next. */
 import assert from 'node:assert/strict';
 import { withoutDevice } from '../../../agent/core/conf/index.ts';
-import { NODE_CERTIFICATES } from '../../../agent/core/repair/qdevice-certificates.ts';
+import { NODE_CERTIFICATES } from '../../../agent/core/repair/qdevice-transfer.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import type { Host } from '../../hosts/lab/host.ts';
 import { PASSWORD } from '../../hosts/pcs-setup.ts';
@@ -36,9 +36,9 @@ async function ensureQDevice(rig: CorosyncRig): Promise<void> {
 pcs quorum device add model net host=${server.name} algorithm=lms`);
   } else {
     const { id } = viewOf(rig);
-    const { procedure } = await app.api.planQDevice(id, hostIdOf(rig, server));
+    const { procedure } = await app.api.planQDevice(id, { hostId: hostIdOf(rig, server) });
     const confirmed = procedure?.confirmations.map((confirmation) => confirmation.id) ?? [];
-    await waitForOperation(rig, app.api.addQDevice(id, hostIdOf(rig, server), { confirmed, passwords: {} }));
+    await waitForOperation(rig, app.api.addQDevice(id, { hostId: hostIdOf(rig, server) }, { confirmed, passwords: {} }));
   }
   await last.runOnConsole(waitFor(allVote(rig), 90));
 }

@@ -91,7 +91,7 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
     const id = await ours.findCluster(cluster.nodes);
     const starts = await readStarts(cluster.nodes);
     await checkFootprint(cluster.lab.hosts, 'QDevice', () =>
-      ours.finish(ours.app.api.addQDevice(id, ours.hostId(qnetd))),
+      ours.finish(ours.app.api.addQDevice(id, { hostId: ours.hostId(qnetd) })),
     );
     const states = await readHostStates(cluster.nodes);
     assert.deepEqual(states, byHand.qdevice);

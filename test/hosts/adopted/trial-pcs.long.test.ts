@@ -189,7 +189,7 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       () => app.api.applyConf(id(), { text, baseDigest: file.digest, method: 'reload', confirmWithinMs: 60_000 }),
       () => app.api.join(id(), [other]),
       () => app.api.removeNodes(id(), [3], true),
-      () => app.api.addQDevice(id(), other),
+      () => app.api.addQDevice(id(), { hostId: other }),
       () => app.api.removeQDevice(id()),
     ])
       await assert.rejects(call(), /during a split brain: the partitions \(hp1, hp2\) and \(hp3\) each have quorum/);

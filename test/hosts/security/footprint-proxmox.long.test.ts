@@ -41,7 +41,7 @@ describe('the footprint of the app on Proxmox VE', { skip: whyNoHosts() }, () =>
   test('a QDevice', async () => {
     const answers = agreeTo(await on.planQDevice());
     await checkFootprint(setting.lab.hosts, 'QDevice', () =>
-      on.finish(on.app.api.addQDevice(setting.clusterId, on.hostOf('qnetd').id, answers), 'done'),
+      on.finish(on.app.api.addQDevice(setting.clusterId, { hostId: on.hostOf('qnetd').id }, answers), 'done'),
     );
   });
 });

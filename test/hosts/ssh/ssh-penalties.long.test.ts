@@ -5,7 +5,6 @@ import { knock } from '../../../agent/os/knock.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { findSshAddress, planSshTrust } from '../../../electron/host/drivers/adopted/membership/ssh-trust.ts';
 import { probeScript } from '../../../electron/host/drivers/proxmox/flow-probe.ts';
-import { findTrustedNode } from '../../../electron/host/drivers/proxmox/qdevice-facts.ts';
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import { openConnection, type SshConnection } from '../../../electron/host/ssh/connection.ts';
 import { connect } from '../app-on-host.ts';

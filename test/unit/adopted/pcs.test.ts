@@ -187,32 +187,16 @@ test('only the removal of a dead node uses --force', () => {
   assert.equal(dead, 'pcs cluster node remove n3 --skip-offline --force');
 });
 
-test('a QDevice is refused where pcs would fail or drop a setting', () => {
-  const check = (present: string, more: Partial<Parameters<typeof qdevice.checkAddition>[0]> = {}): string =>
-    summarize(
-      qdevice.checkAddition({
-        present,
-        offline: [],
-        isMember: false,
-        server: hostOf('q', { servedClusters: ['other'] }),
-        ...more,
-      }),
-    );
+test('a QDevice is refused where Corosync could not use it', () => {
+  const check = (present: string): string => summarize(qdevice.checkAddition(present));
   assert.match(check(confOf(2)), /^pass: .*ffsplit/);
   assert.match(check(confOf(3)), /^warn: .*lms and has 2 votes/);
   assert.match(check(confOf(1)), /^fail: A single node/);
-  assert.match(check(withDevice(confOf(2), 'q2')), /^fail: The cluster already has a QDevice on q2/);
-  assert.match(check(confOf(2), { isMember: true }), /^fail: q is a node of this cluster/);
-  assert.match(check(confOf(4), { offline: [nodeOf(4)] }), /^fail: n4 is offline/);
   assert.match(
     check(setValue(confOf(4), 'quorum', 'auto_tie_breaker', '1')),
     /^fail: A QDevice cannot be combined with auto_tie_breaker/,
   );
-  assert.match(check(confOf(2).replace('quorum_votes: 1', 'quorum_votes: 2')), /^fail: .*would drop "quorum_votes"/);
-  assert.match(
-    check(confOf(2), { server: hostOf('q', { servedClusters: ['c'] }) }),
-    /^fail: .*already serves a cluster named c/,
-  );
+  assert.match(check(confOf(2).replace('quorum_votes: 1', 'quorum_votes: 2')), /^fail: .*one vote per node/);
 });
 
 test('a QDevice is removed only when the nodes have quorum without it', () => {
@@ -233,14 +217,6 @@ test('a QDevice is removed only when the nodes have quorum without it', () => {
 });
 
 test('joins and removals check the QDevice that is configured', () => {
-  const access = (facts: Partial<PcsFacts>, isListed: boolean): string =>
-    summarize(qdevice.checkQDeviceAccess(hostOf('n1', facts), 'q', isListed));
-  assert.deepEqual([access({}, true), access(seeing({ q: 'online' }), false)], ['', '']);
-  assert.match(access(seeing({ q: 'rejected' }), false), /^fail: .*Add that host to the app/);
-  assert.match(
-    access({ version: '0.11.4' }, true),
-    /^fail: pcs needs the current QDevice certificates to request a new one, but they are missing on n1/,
-  );
   const odd = setValue(withDevice(confOf(3), 'q'), 'quorum.device.net', 'algorithm', 'ffsplit');
   assert.deepEqual(
     [odd, withDevice(confOf(3), 'q'), withDevice(confOf(4), 'q')].map((conf) => qdevice.checkAlgorithm(conf).length),

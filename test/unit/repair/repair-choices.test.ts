@@ -263,20 +263,22 @@ test('QDevice certificates are issued again without a restart of the server, or 
       certificates: hostname === 'n1' ? { ca: first, isValid: true } : null,
       services: { ...services, qdevice: { isRunning: false, boot: 'enabled' } },
     }));
-  assert.deepEqual(changesOf(cluster.plan({}, { ...evidenceWith('old'), qnetd })).slice(0, 4), [
+  assert.deepEqual(changesOf(cluster.plan({}, { ...evidenceWith('old'), qnetd })).slice(0, 5), [
     'n1 request-certificate',
     'q sign-certificate',
     'n1 import-certificate',
+    'n1 encrypt-certificates',
     'n2 copy-certificates',
   ]);
-  assert.equal(changesOf(cluster.plan({}, { ...evidenceWith('new'), qnetd }))[0], 'n2 copy-certificates');
+  assert.equal(changesOf(cluster.plan({}, { ...evidenceWith('new'), qnetd }))[1], 'n2 copy-certificates');
   const none = cluster.evidence(({ services }) => ({
     certificates: null,
     services: { ...services, qdevice: { isRunning: false, boot: 'enabled' } },
   }));
   const { causes, steps } = cluster.plan({}, none);
   assert.deepEqual(steps, []);
-  assert.match(causes[0]?.advice ?? '', /^Add 192\.0\.2\.9 as a host/);
+  assert.match(causes[0]?.advice ?? '', /^Reconnect the QDevice, so that 192\.0\.2\.9 signs/);
+  assert.deepEqual(causes[0]?.action, { kind: 'add-qdevice' });
 });
 
 test('the failed client of a half-removed QDevice is named and disabled, and that of a mere package is not', () => {

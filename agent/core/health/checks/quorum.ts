@@ -47,7 +47,7 @@ const QDEVICE_NO_VOTE: Fault = {
   impact: 'redundancy',
   explanation: 'The QDevice is configured, but does not vote.',
   fixSummary:
-    '*Repair* starts the QDevice client or server if it is stopped, and replaces certificates that do not match. Also check that the nodes can reach the server on TCP port 5403.',
+    '*Repair* starts the QDevice client or server if it is stopped, and replaces certificates that do not match. If a server without SSH has lost its CA, [reconnect the QDevice](guides/add-qdevice.md#if-the-server-has-lost-its-certificates). Also check that the nodes can reach the server, by default on TCP port 5403.',
   fix: 'repair',
 };
 

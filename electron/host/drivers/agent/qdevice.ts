@@ -1,48 +1,67 @@
-/** A host outside of a cluster becomes its QDevice, over the app's own connections. */
+/** A host outside of a cluster becomes its QDevice, over the app's own connections or by a pasted answer. */
 import { BUNDLED } from '../../../../agent/core/conf/engines.ts';
 import { isInSubnet } from '../../../../agent/core/conf/address.ts';
 import { forgetScript, qdeviceRecipe, type HostStep } from '../../../../agent/os/qdevice-host.ts';
-import type { NodeReport, QDevicePlan } from '../../../../agent/rpc/api.ts';
+import type { NodeReport } from '../../../../agent/rpc/api.ts';
+import { agentSilentOn, type AgentClient } from '../../agent/client.ts';
+import type { QDevicePlan, QDeviceServer } from '../../api.ts';
 import { author } from '../../author.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
+import { describeAddition, findRequester } from '../qdevice-request.ts';
 import { agentOf } from './install-agent.ts';
 import { cancellable } from './members.ts';
 import { memberOf } from '../../fleet/member-agent.ts';
 
-export async function planQDevice({ fleet }: DriverContext, clusterId: string, hostId: string): Promise<QDevicePlan> {
-  const member = memberOf(fleet, clusterId);
-  return member.planQDevice({ host: await addressFor(await member.watch(), fleet.host(hostId)), force: false });
+async function toRequest(fleet: Fleet, member: AgentClient, server: QDeviceServer) {
+  const host = 'hostId' in server ? await addressFor(await member.watch(), fleet.host(server.hostId)) : server.address;
+  return { host, port: server.port, drawn: server.drawn, force: false, isPasted: 'answer' in server };
 }
 
-export function addQDevice(context: DriverContext, clusterId: string, hostId: string): string {
+/** The agent of the node that has made the request. */
+async function findAnswered(fleet: Fleet, clusterId: string, answer: string): Promise<AgentClient> {
+  const found = await findRequester(fleet, clusterId, answer);
+  if (!found.ok) throw new Error(found.error);
+  const { client, entry } = found.value.member;
+  if (client === null) throw new Error(agentSilentOn(entry.name));
+  return client;
+}
+
+export async function planQDevice({ fleet }: DriverContext, clusterId: string, server: QDeviceServer): Promise<QDevicePlan> {
+  const needsAnswer = 'answer' in server && server.answer.trim() === '';
+  if ('answer' in server && !needsAnswer) await findAnswered(fleet, clusterId, server.answer);
+  const member = memberOf(fleet, clusterId);
+  return { ...(await member.planQDevice(await toRequest(fleet, member, server))), needsAnswer };
+}
+
+export function addQDevice(context: DriverContext, clusterId: string, server: QDeviceServer): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
-  const host = fleet.host(hostId);
-  const member = memberOf(fleet, clusterId);
+  const operation = describeAddition(fleet, clusterId, server);
   return operations.start(
     {
-      kind: 'add-qdevice',
-      title: `Set up ${host.entry.name} as the QDevice of ${cluster.name}`,
-      result: `${host.entry.name} is the QDevice of ${cluster.name}.`,
+      ...operation,
       cancellable: true,
-      locks: [clusterId, hostId],
-      clusterId,
-      hostIds: [hostId],
-      again: () => addQDevice(context, clusterId, hostId),
+      locks: [clusterId, ...operation.hostIds],
+      again: () => addQDevice(context, clusterId, server),
     },
-    (running) =>
-      cancellable(running, [member], async () => {
-        const request = { host: await addressFor(await member.watch(), host), force: false };
-        const { greet, accept } = qdeviceRecipe(cluster.engine, request.host, cluster.name);
-        if (cluster.engine === BUNDLED) await agentOf(running, host);
-        const greeting = await runOn(running, host, { id: 'host', ...greet });
-        const letter = await member.greetQDevice({ ...request, greeting });
-        const answer = await runOn(running, host, { id: 'certificate', ...accept }, letter);
-        await member.addQDevice(running.id, { ...request, greeting, answer, author: author() });
-      }),
+    async (running) => {
+      const member = 'answer' in server ? await findAnswered(fleet, clusterId, server.answer) : memberOf(fleet, clusterId);
+      await cancellable(running, [member], async () => {
+        const request = await toRequest(fleet, member, server);
+        const askOverSsh = async (host: RemoteHost): Promise<string> => {
+          const { prepare, accept } = qdeviceRecipe(cluster.engine, request.host, cluster.name);
+          if (cluster.engine === BUNDLED) await agentOf(running, host);
+          await runOn(running, host, { id: 'host', ...prepare });
+          return runOn(running, host, { id: 'certificate', ...accept }, await member.greetQDevice(request));
+        };
+        const answer = 'answer' in server ? server.answer : await askOverSsh(fleet.host(server.hostId));
+        await member.addQDevice(running.id, { ...request, answer, author: author() });
+      });
+    },
   );
 }
 

@@ -222,7 +222,7 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
   const parts = await Promise.all(
     nodes.map(async (node, index) => ({ name: node.name, ...(await planHost(cluster, node, nodes.slice(0, index))) })),
   );
-  const qdevice = await planQDeviceRenewal(fleet, survey, {
+  const qdevice = await planQDeviceRenewal(survey, {
     after: predictConf(present, nodes),
     staying: survey.nodes,
     joining: nodes.map(({ host }) => host),

@@ -2,23 +2,19 @@
 import { deviceOf, withoutDevice } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { renewDevice, whyNotRenewed } from '../../../../agent/core/conf/predicted-conf.ts';
-import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
+import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-transfer.ts';
+import { backupStep } from '../adopted/membership/backup.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
+import { copyCertificatesStep, forgetRequestStep } from '../adopted/qdevice/certificates.ts';
+import { keepCertificatesStep, restoreCertificatesStep } from '../adopted/qdevice/certificates.ts';
+import { configureSteps } from '../adopted/qdevice/clients.ts';
+import { prepareNodes, type Preparation } from '../adopted/qdevice/preparation.ts';
 import type { Survey, SurveyedNode } from '../adopted/survey.ts';
-import { TrialHost } from '../adopted/trial/trial-host.ts';
-import { checkAllListed, failIf } from './checks.ts';
-import { findHostsWithCertificates, findTrustedNode, resolveOn, tryMemberLogins } from './qdevice-facts.ts';
-import {
-  isSameAddress,
-  mergePreparations,
-  prepareLogin,
-  prepareNodes,
-  type Preparation,
-} from './qdevice-preparation.ts';
-import { checkQDeviceConf, listCustomSettings, QNETD_PORT } from './qdevice-rules.ts';
-import { deleteOldCertificates, removalSteps, setupSteps } from './qdevice-steps.ts';
+import type { TrialHost } from '../adopted/trial/trial-host.ts';
+import { checkAllListed } from './checks.ts';
+import { checkQDeviceConf, listCustomSettings } from './qdevice-rules.ts';
+import { editSharedConf, removalSteps, tryMemberLogins } from './qdevice-steps.ts';
 
 interface MembershipChange {
   /** corosync.conf after the change, still with the QDevice. */
@@ -42,29 +38,6 @@ interface QDeviceRenewal extends Omit<Preparation, 'steps'> {
   readonly after: string;
 }
 
-/** The QDevice host need not be in the app's list while a node can log in there. */
-async function planLogin(
-  fleet: Fleet,
-  [first, ...others]: readonly [TrialHost, ...TrialHost[]],
-  address: string,
-): Promise<Partial<Preparation> & { readonly runner: TrialHost }> {
-  const server = fleet
-    .hosts()
-    .map(({ id }) => fleet.host(id))
-    .find(
-      ({ entry, observation, ssh }) =>
-        ssh !== null &&
-        [entry, ...(valueOf(observation?.addresses) ?? [])].some((known) => isSameAddress(known.address, address)),
-    );
-  const host = server === undefined || server.ssh === null ? null : new TrialHost(server.entry.name, 0, server.ssh);
-  const trusted = await findTrustedNode([first, ...others], address, host);
-  if (trusted !== null) return { runner: trusted };
-  if (server !== undefined && host !== null && fleet.refusal(server.id) === null)
-    return { runner: first, ...(await prepareLogin(first, host, address)) };
-  const reason = `No remaining node can log in to the QDevice host ${address}. pvecm needs this access to set up the QDevice again. Add that host to this app, run "ssh-copy-id root@${address}" on ${first.name}, or remove the QDevice first.`;
-  return { runner: first, checks: failIf('qdevice-login', 'SSH login to the QDevice host', reason) };
-}
-
 /** The nodes have changed by then, so the administrator must learn that only the QDevice is missing. */
 const asLastPart = (step: HostStep): HostStep => ({
   ...step,
@@ -77,7 +50,6 @@ const asLastPart = (step: HostStep): HostStep => ({
 });
 
 export async function planQDeviceRenewal(
-  fleet: Fleet,
   survey: Survey,
   { after, joining = [], leaving = [], staying }: MembershipChange,
 ): Promise<QDeviceRenewal> {
@@ -87,54 +59,39 @@ export async function planQDeviceRenewal(
   const [first, ...others] = staying.map(({ host }) => host);
   if (device === null || first === undefined) return nothing;
   const online = [first, ...others, ...leaving.map(({ host }) => host)];
-  const without = withoutDevice(after);
-  const settings = listCustomSettings(present);
-  const lostSettings = settings.length === 0 ? [] : [`These QDevice settings are lost: ${listed(settings)}.`];
-  const planRemoval = async (runner: TrialHost) => ({
-    checks: [...checkAllListed(survey), await tryMemberLogins(runner, online)],
-    remove: removalSteps({ runner, nodes: online }, present),
-  });
+  const keep = keepCertificatesStep([first, ...others], device.host);
+  const removal = {
+    checks: [...checkAllListed(survey), await tryMemberLogins(first, online)],
+    remove: removalSteps({ runner: first, nodes: online }, present),
+    after: renewDevice(present, after),
+  };
 
   const reason = whyNotRenewed(present, after);
   if (reason !== null) {
-    const loss = `The QDevice on ${device.host} will be removed and will not be set up again: ${reason}.`;
-    return {
-      ...nothing,
-      ...(await planRemoval(first)),
-      losses: [loss, ...lostSettings],
-      after: renewDevice(present, after),
-    };
-  }
-  const address = await resolveOn(first, device.host);
-  if (address === null || device.port !== QNETD_PORT) {
-    const obstacle =
-      address === null
-        ? `${first.name} cannot resolve ${device.host}`
-        : `it uses port ${device.port}, and pvecm supports only ${QNETD_PORT}`;
-    const detail = `pvecm cannot reconfigure the QDevice: ${obstacle}. Remove the QDevice first.`;
-    return { ...nothing, checks: failIf('qdevice-host', 'QDevice host', detail) };
+    const settings = listCustomSettings(present);
+    const losses = [
+      `The QDevice on ${device.host} will be removed and will not be set up again: ${reason}. The nodes keep its certificates, so you can add it later without the server.`,
+      ...(settings.length === 0 ? [] : [`These QDevice settings are lost: ${listed(settings)}.`]),
+    ];
+    return { ...nothing, ...removal, losses, prepare: [keep] };
   }
   const nodes = [first, ...others, ...joining];
-  const [{ runner, ...login }, clients, withCertificates] = await Promise.all([
-    planLogin(fleet, [first, ...others], address),
-    prepareNodes(nodes, address, true),
-    findHostsWithCertificates(joining),
-  ]);
-  const { checks: removalChecks, remove } = await planRemoval(runner);
-  const { checks, confirmations, losses, steps } = mergePreparations([clients, login]);
+  const { checks, confirmations, steps } = await prepareNodes(nodes, device, true);
+  const setUp = [
+    ...joining.map((host) => backupStep(host, 'qdevice-old-certificates', [NODE_CERTIFICATES])),
+    restoreCertificatesStep(first),
+    ...nodes.slice(1).map((node) => copyCertificatesStep(first, node)),
+    ...configureSteps(nodes, editSharedConf, (current) => renewDevice(present, current)),
+    forgetRequestStep(nodes),
+  ];
   return {
-    checks: [...removalChecks, ...checkQDeviceConf(without), ...checks],
+    ...removal,
+    checks: [...removal.checks, ...checkQDeviceConf(withoutDevice(after)), ...checks],
     confirmations,
     losses: [
-      `The QDevice on ${device.host} is removed and set up again with new certificates. It provides no vote in the meantime.`,
-      ...lostSettings,
-      ...losses,
+      `The QDevice on ${device.host} is removed and set up again with its present certificates. It provides no vote in the meantime.`,
     ],
-    prepare: steps,
-    remove,
-    setUp: [...withCertificates.flatMap(deleteOldCertificates), ...setupSteps({ runner, nodes }, address)].map(
-      asLastPart,
-    ),
-    after: renewDevice(present, after, address),
+    prepare: [...steps, keep],
+    setUp: setUp.map(asLastPart),
   };
 }

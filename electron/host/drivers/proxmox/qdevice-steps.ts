@@ -1,18 +1,22 @@
-/** The steps around "pvecm qdevice setup" and "pvecm qdevice remove", each with its undo. */
+/** The steps around "pvecm qdevice remove" with their undo, and the edit of corosync.conf that adds a QDevice. */
 import { insertAtEnd } from '../../../../agent/core/conf/edits.ts';
 import { configVersionOf, deviceOf, parse, setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { listNames } from '../../../../agent/core/conf/named-node.ts';
 import { sectionsAt } from '../../../../agent/core/conf/syntax.ts';
-import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
+import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-transfer.ts';
+import type { Check } from '../../api.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
+import { penalties, PENALTY_MS } from '../../ssh/penalties.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';
+import { DEVICE_MODEL, startClients, waitForVote, type EditConf } from '../adopted/qdevice/clients.ts';
+import { runQDeviceShell, SETTLE_MS, waitOnAll } from '../adopted/qdevice/shell.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { until } from '../adopted/wait.ts';
-import { NODE_CERTIFICATES, probeQnetdPort, runQDeviceShell } from './qdevice-facts.ts';
-import { checkQnetdPort, QNETD_PORT } from './qdevice-rules.ts';
+import { withoutDomain } from './former-nodes.ts';
+import { checkMemberLogins } from './qdevice-rules.ts';
 
 /** `runner` runs pvecm. `nodes` are all nodes of the cluster at that moment, and include it. */
 interface QDeviceNodes {
@@ -20,22 +24,17 @@ interface QDeviceNodes {
   readonly nodes: readonly TrialHost[];
 }
 
-const SETTLE_MS = 60_000;
 const PVECM_MS = 300_000;
 const READ_MS = 20_000;
 
-/** Waits until the shell condition holds on every node. */
-const waitOnAll = (nodes: readonly TrialHost[], condition: string, failure: string): Promise<void> =>
-  until(SETTLE_MS, async () => {
-    const answers = await Promise.all(nodes.map((node) => runQDeviceShell(node, `if ${condition}; then echo yes; fi`)));
-    const late = nodes.filter((_node, index) => answers[index] !== 'yes');
-    return late.length === 0 ? null : `${failure} on ${listNames(late)}`;
-  });
-
-const DEVICE_MODEL = '"$(cmap_value -g quorum.device.model)"';
-
-const waitForVote = (nodes: readonly TrialHost[]): Promise<void> =>
-  waitOnAll(nodes, 'has_qdevice_vote', 'The QDevice is not voting');
+export async function tryMemberLogins(from: TrialHost, nodes: readonly TrialHost[]): Promise<Check> {
+  const route = `${from.name} to the members`;
+  await penalties.wait(route);
+  const names = nodes.map(({ name }) => withoutDomain(name));
+  const check = checkMemberLogins(from.name, names, await runQDeviceShell(from, 'try_member_logins'));
+  if (check.state === 'fail') penalties.add(route, PENALTY_MS.authfail);
+  return check;
+}
 
 const RESET_UNIT = '! has_systemd || systemctl reset-failed corosync-qdevice 2>/dev/null; exit 0';
 
@@ -58,82 +57,20 @@ const waitForMembers = ({ nodes, runner }: QDeviceNodes): Promise<void> =>
       : `/etc/pve is read-only on ${runner.name}`;
   });
 
-const readSharedConf = (host: TrialHost): Promise<string> => host.shell(`limited 10 cat ${TREE_CONF}`, READ_MS);
+/** pmxcfs copies the file to the nodes, and reloads it. They must all get it now: one that misses a version cannot rejoin. */
+export const editSharedConf: EditConf = async (nodes, edit) => {
+  const [runner] = nodes;
+  if (runner === undefined) throw new Error('No node is responding.');
+  await waitForMembers({ nodes, runner });
+  const current = `${await runner.shell(`limited 10 cat ${TREE_CONF}`, READ_MS)}\n`;
+  const text = edit(current);
+  if (text === current) return;
+  const next = `${TREE_CONF}.ringmaster.$$`;
+  const script = `cat > ${next} && mv -f ${next} ${TREE_CONF} && exit 0; rm -f ${next}; exit 1`;
+  await runner.shell(script, SETTLE_MS, setConfigVersion(text, (configVersionOf(current) ?? 0) + 1));
+};
 
-function pvecmStep(cluster: QDeviceNodes, id: string, title: string, command: string): HostAction {
-  const step = commandStep(cluster.runner, { id, title, command, timeoutMs: PVECM_MS });
-  return { ...step, run: (context) => waitForMembers(cluster).then(() => step.run(context)) };
-}
-
-const REMOVE = 'pvecm qdevice remove';
-
-/** pvecm stops at its first error, and leaves the rest to do. */
-function undoSetup(cluster: QDeviceNodes): HostAction {
-  const { nodes, runner } = cluster;
-  const remove = pvecmStep(cluster, 'qdevice-setup-undo', 'Remove the new QDevice', REMOVE);
-  return {
-    ...remove,
-    async run(context) {
-      const isConfigured = async (): Promise<boolean> => deviceOf(await readSharedConf(runner)) !== null;
-      if (await isConfigured()) await remove.run(context).catch((error: unknown) => context.log(messageOf(error)));
-      if (await isConfigured())
-        throw new Error(`The QDevice is still configured in corosync.conf. Run "${REMOVE}" when all nodes are online.`);
-      const cleanUp = `systemctl disable corosync-qdevice >/dev/null 2>&1
-stop_service corosync-qdevice && rm -rf ${NODE_CERTIFICATES}`;
-      await Promise.all(nodes.map((node) => runQDeviceShell(node, cleanUp)));
-      await runner.shell('limited 10 rm -f /etc/pve/qnetd-cacert.crt /etc/pve/qdevice-net-node.p12', READ_MS);
-      await waitForRemoval(nodes);
-    },
-  };
-}
-
-/** pvecm would keep such a database with its old CA on every node but its own, and the TLS handshake would fail. */
-export const deleteOldCertificates = (host: TrialHost): HostStep[] => [
-  backupStep(host, 'qdevice-old-certificates', [NODE_CERTIFICATES]),
-  commandStep(host, {
-    id: `qdevice-old-certificates-${host.name}`,
-    title: 'Delete the certificates of an earlier QDevice',
-    command: `rm -r ${NODE_CERTIFICATES}`,
-  }),
-];
-
-/** `address`: the IP address of a host on which corosync-qnetd runs by then, and to which the runner can log in. */
-export function setupSteps(cluster: QDeviceNodes, address: string): HostStep[] {
-  const { nodes, runner } = cluster;
-  const command = `pvecm qdevice setup ${quote(address)}${nodes.length % 2 === 1 ? ' --force' : ''}`;
-  const setup = pvecmStep(cluster, 'qdevice-setup', 'Set up the QDevice', command);
-  return [
-    {
-      id: 'qdevice-port',
-      title: `Check TCP port ${QNETD_PORT} on ${address} from every node`,
-      where: listNames(nodes),
-      command: null,
-      run: () =>
-        until(10_000, async () => {
-          const { detail, state } = checkQnetdPort(address, await probeQnetdPort(nodes, address), true);
-          return state === 'fail' ? detail : null;
-        }),
-    },
-    {
-      ...setup,
-      async run(context) {
-        // The unit fails repeatedly after its installation, and systemd may refuse another start.
-        await Promise.all(nodes.map((node) => runQDeviceShell(node, RESET_UNIT)));
-        await setup.run(context);
-      },
-      undo: undoSetup(cluster),
-    },
-    {
-      id: 'qdevice-vote',
-      title: 'Check that every node receives the QDevice vote',
-      where: runner.name,
-      command: 'pvecm status',
-      run: () => waitForVote(nodes),
-    },
-  ];
-}
-
-/** Returns `current` with the device section of `before` and the next config_version. */
+/** Returns `current` with the device section of `before`. */
 export function restoreDeviceSection(current: string, before: string): string {
   const document = parse(before);
   const [device] = sectionsAt(document, 'quorum.device');
@@ -142,11 +79,10 @@ export function restoreDeviceSection(current: string, before: string): string {
   const lines = document.lines.slice(device.line - 1, device.closeLine ?? device.line).map(({ text }) => text);
   const indent = /^\s*/.exec(lines[0] ?? '')?.[0] ?? '';
   const section = lines.map((line) => (line.startsWith(indent) ? line.slice(indent.length) : line));
-  return setConfigVersion(insertAtEnd(current, quorum, section), (configVersionOf(current) ?? 0) + 1);
+  return insertAtEnd(current, quorum, section);
 }
 
-/** A new setup would lose custom settings, and would need a login to the QDevice host. */
-function undoRemoval({ nodes, runner }: QDeviceNodes, backups: readonly Backup[], before: string): HostAction {
+function undoRemoval(nodes: readonly TrialHost[], backups: readonly Backup[], before: string): HostAction {
   return {
     id: 'qdevice-remove-undo',
     title: 'Restore the QDevice from the backups',
@@ -159,17 +95,8 @@ function undoRemoval({ nodes, runner }: QDeviceNodes, backups: readonly Backup[]
         const script = `! tar -tzf ${archive} ${member} >/dev/null 2>&1 || tar -xzf ${archive} -C / ${member} 2>&1`;
         await node.shell(script, READ_MS);
       }
-      const current = `${await readSharedConf(runner)}\n`;
-      if (deviceOf(current) === null) {
-        // The other nodes must get the file now: one that misses a version cannot rejoin.
-        await waitForMembers({ nodes, runner });
-        const next = `${TREE_CONF}.ringmaster.$$`;
-        const script = `cat > ${next} && mv -f ${next} ${TREE_CONF} && exit 0; rm -f ${next}; exit 1`;
-        await runner.shell(script, SETTLE_MS, restoreDeviceSection(current, before));
-      }
-      await waitOnAll(nodes, `[ -n ${DEVICE_MODEL} ]`, 'Corosync has not loaded the QDevice');
-      const start = 'start_service corosync-qdevice 2>&1 && systemctl enable corosync-qdevice 2>&1';
-      await Promise.all(nodes.map((node) => runQDeviceShell(node, start)));
+      await editSharedConf(nodes, (current) => (deviceOf(current) === null ? restoreDeviceSection(current, before) : current));
+      await startClients(nodes);
       await waitForVote(nodes);
     },
   };
@@ -181,11 +108,14 @@ export function removalSteps(cluster: QDeviceNodes, before: string): HostStep[] 
   const backups = nodes.map((node) =>
     backupStep(node, 'qdevice-removal', ['/etc/corosync/corosync.conf', '/etc/corosync/qdevice']),
   );
+  const command = 'pvecm qdevice remove';
+  const remove = commandStep(runner, { id: 'qdevice-remove', title: 'Remove the QDevice', command, timeoutMs: PVECM_MS });
   return [
     ...backups,
     {
-      ...pvecmStep(cluster, 'qdevice-remove', 'Remove the QDevice', REMOVE),
-      undo: undoRemoval(cluster, backups, before),
+      ...remove,
+      run: (context) => waitForMembers(cluster).then(() => remove.run(context)),
+      undo: undoRemoval(nodes, backups, before),
     },
     {
       id: 'qdevice-removed',

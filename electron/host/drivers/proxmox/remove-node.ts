@@ -118,7 +118,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
 
   const [contents, qdevice, pingChecks] = await Promise.all([
     readHostState(member.host),
-    planQDeviceRenewal(fleet, survey, { after: withoutNodes, staying: nodes }),
+    planQDeviceRenewal(survey, { after: withoutNodes, staying: nodes }),
     checkAddresses(survey, member, nodeIds),
   ]);
   const disarm = planDisarm(survey, whyQuorumIsLost({ after: withoutNodes, deletions }));

@@ -179,7 +179,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   // The QDevice is gone by the time an online node leaves. An offline node is not missed.
   const losesQuorum = isMember && !quorumInEffect(model(parse(present))).twoNode && votes <= entry.votes;
   const [qdevice, findings] = await Promise.all([
-    planQDeviceRenewal(fleet, survey, { after: after.value, staying, leaving: isMember ? [leaving] : [] }),
+    planQDeviceRenewal(survey, { after: after.value, staying, leaving: isMember ? [leaving] : [] }),
     askNode(leaving, first, others),
   ]);
   const reason = `The remaining nodes have no quorum between the departure of ${leaving.name} and its deletion.`;

@@ -10,7 +10,7 @@ import { ENTER_MOUNT_POINT } from '../../../../agent/core/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/core/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/core/tool-output/pve-database.ts';
-import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
+import { NODE_CERTIFICATES } from '../../../../agent/core/repair/qdevice-transfer.ts';
 import { quote, quoteAll, withValues } from '../../../../agent/core/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 

@@ -82,7 +82,7 @@ export class ProceduresOnPve extends AppOnCluster {
   }
 
   async planQDevice(name = 'qnetd'): Promise<Plan> {
-    return (await this.app.api.planQDevice(this.cluster.id, this.hostOf(name).id)).procedure;
+    return (await this.app.api.planQDevice(this.cluster.id, { hostId: this.hostOf(name).id })).procedure;
   }
 
   /** Without the app, as the administration guide describes it. `votes`: the total afterwards. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { deviceOf } from '../../../../agent/core/conf/index.ts';
-import { readQnetd } from '../../../../electron/host/drivers/proxmox/qdevice-rules.ts';
+import { readQnetd } from '../../../../electron/host/drivers/adopted/qdevice/rules.ts';
 import { NODE_SHELL, QDEVICE_SHELL, STACK_SHELL } from '../../../../electron/host/node-scripts/scripts.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
@@ -53,9 +53,9 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     const plan = await on.planQDevice();
     assert.deepEqual(listCommands(plan), [`pvecm qdevice setup ${on.hosts.address('qnetd')} --force`]);
     assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
-    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, on.hostOf('qnetd').id), 'failed');
+    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
     assert.match(error ?? '', /^Confirm this first: Add the QDevice although the node count is odd/);
-    await on.finish(on.app.api.addQDevice(on.cluster.id, on.hostOf('qnetd').id, agreeTo(plan)), 'done');
+    await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }, agreeTo(plan)), 'done');
     await assertQDevice(NODES, 'lms', 5);
   });
 

@@ -91,7 +91,7 @@ done`);
       () => api.planConf(id, plan.text, plan.baseDigest),
       () => api.join(id, [other]),
       () => api.removeNodes(id, [2], false),
-      () => api.addQDevice(id, other),
+      () => api.addQDevice(id, { hostId: other }),
       () => remote.apply(plan, 60_000),
     ];
     for (const call of calls) {

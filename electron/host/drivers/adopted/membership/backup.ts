@@ -36,3 +36,29 @@ export function backupStep(host: TrialHost, label: string, paths: readonly strin
     },
   };
 }
+
+/** A backup whose undo puts these paths back as they were, also those that did not exist. */
+export function backupWithUndo(host: TrialHost, label: string, paths: readonly string[]): HostStep {
+  const backup = backupStep(host, label, paths);
+  let isSaved = false;
+  return {
+    ...backup,
+    async run(context) {
+      await backup.run(context);
+      isSaved = true;
+    },
+    undo: {
+      id: `undo-${backup.id}`,
+      title: `Restore ${paths.join(', ')}`,
+      where: host.name,
+      command: null,
+      async run() {
+        if (!isSaved) return;
+        const archive = backup.archive();
+        const remove = `rm -rf ${quoteAll(paths)}`;
+        const file = quoteAll([archive ?? '']);
+        await host.shell(archive === null ? remove : `[ -s ${file} ] && ${remove} && tar -xpzf ${file} -C /`, 60_000);
+      },
+    },
+  };
+}

@@ -2,12 +2,13 @@
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { hasOrHave } from '../../../../../agent/core/counted.ts';
 import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
-import type { JoinAddresses, RemovalPlan, QDevicePlan } from '../../../api.ts';
+import type { JoinAddresses, RemovalPlan, QDevicePlan, QDeviceServer } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import { runReading } from '../../../command-scope.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { DriverContext, Method } from '../../driver.ts';
+import { describeAddition } from '../../qdevice-request.ts';
 import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
 import { checkCopiedHa, checkListedHosts } from './strays.ts';
 
@@ -26,8 +27,14 @@ export interface PreparedRemoval extends PreparedProcedure {
 }
 export type PlanRemoval = (fleet: Fleet, clusterId: string, nodeIds: readonly number[]) => Promise<PreparedRemoval>;
 
+export interface PlannedServer {
+  readonly address: string;
+  /** The plan can go on only with the output of the server. */
+  readonly needsAnswer: boolean;
+}
+
 export interface QDevicePlanners {
-  add(fleet: Fleet, clusterId: string, server: RemoteHost): Promise<PreparedProcedure>;
+  add(fleet: Fleet, clusterId: string, server: QDeviceServer): Promise<PreparedProcedure & PlannedServer>;
   remove(fleet: Fleet, clusterId: string): Promise<PreparedProcedure>;
 }
 
@@ -146,18 +153,18 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
 });
 
 interface QDeviceMethods {
-  readonly planQDevice: Method<[hostId: string], Promise<QDevicePlan>>;
-  readonly addQDevice: Method<[hostId: string, answers?: PlanAnswers], string>;
+  readonly planQDevice: Method<[server: QDeviceServer], Promise<QDevicePlan>>;
+  readonly addQDevice: Method<[server: QDeviceServer, answers?: PlanAnswers], string>;
   readonly planQDeviceRemoval: Method<[], Promise<ProcedurePlan>>;
   readonly removeQDevice: Method<[answers?: PlanAnswers], string>;
 }
 
 export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => ({
-  async planQDevice({ fleet }, clusterId, hostId) {
-    const server = fleet.host(hostId);
-    const { plan } = await planners.add(fleet, clusterId, server);
+  async planQDevice({ fleet }, clusterId, server) {
+    const { address, needsAnswer, plan } = await planners.add(fleet, clusterId, server);
     return {
-      host: server.entry.address,
+      host: address,
+      needsAnswer,
       clusterName: fleet.cluster(clusterId).name,
       engine: 'corosync',
       changes: true,
@@ -166,13 +173,9 @@ export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => 
       procedure: plan,
     };
   },
-  addQDevice(context, clusterId, hostId, answers) {
+  addQDevice(context, clusterId, server, answers) {
     const { fleet } = context;
-    const { name } = fleet.cluster(clusterId);
-    const server = fleet.host(hostId);
-    const title = `Add a QDevice on ${server.entry.name} to ${name}`;
-    const result = `The QDevice on ${server.entry.name} now provides its vote to ${name}.`;
-    const operation = { kind: 'add-qdevice', title, result, clusterId, hostIds: [hostId] } as const;
+    const operation = describeAddition(fleet, clusterId, server);
     return startProcedure(context, operation, () => planners.add(fleet, clusterId, server), answers);
   },
   planQDeviceRemoval: async ({ fleet }, clusterId) => (await planners.remove(fleet, clusterId)).plan,

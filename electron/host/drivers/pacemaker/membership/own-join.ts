@@ -12,11 +12,13 @@ import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations, planInstallation } from '../../adopted/membership/packages.ts';
 import { prepareProcedure, type HostStep } from '../../adopted/membership/procedure.ts';
 import { describeOfflineNodes, planAdopted } from '../../adopted/plan.ts';
+import { copyCertificatesStep } from '../../adopted/qdevice/certificates.ts';
+import { OPENSSL_PACKAGE } from '../../adopted/qdevice/preparation.ts';
 import { absentOf, digestOf } from '../../adopted/survey.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { notSeen, until } from '../../adopted/wait.ts';
 import { checkConfChange, planConfTrial, type ConfTrial } from './conf-trial.ts';
-import { QDEVICE_CERTIFICATES, scriptStep, stopStackStep } from './host-steps.ts';
+import { scriptStep, stopStackStep } from './host-steps.ts';
 import { prepareJoinGuards, type JoinGuards } from './join-guards.ts';
 
 /** Corosync needs up to 8 s for a membership of nine (measured). */
@@ -34,7 +36,7 @@ export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
   const conf = model(parse(after));
   const needed = conf.quorum.device === null ? [] : nodes;
   const packages = mergeInstallations(
-    await Promise.all(needed.map(({ host }) => planInstallation(host, [QDEVICE_CLIENT]))),
+    await Promise.all(needed.map(({ host }) => planInstallation(host, [QDEVICE_CLIENT, OPENSSL_PACKAGE]))),
   );
   const wanted = {
     text: after,
@@ -66,7 +68,7 @@ export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
     steps: [
       ...packages.steps,
       ...steps.clear,
-      ...nodes.flatMap(({ host }) => copyFilesSteps(member.host, host, conf, text)),
+      ...nodes.flatMap(({ host }) => copyFilesSteps(member.host, host, conf, () => text)),
       ...steps.authkey,
       ...steps.hold,
       trial.install,
@@ -121,13 +123,19 @@ function planStart(guards: JoinGuards, { quorum }: CorosyncConf, trial: ConfTria
 
 const UNPACK_JOIN_SCRIPT = readScript('unpack-join.sh', import.meta.url);
 
-/** All nodes share one QDevice certificate. The keys pass through the app's memory and the host's standard input only. */
-function copyFilesSteps(member: TrialHost, host: TrialHost, { quorum, totem }: CorosyncConf, text: string): HostStep[] {
+/** The files pass through the app's memory and the host's standard input only. `readConf` is called when the step runs. */
+export function copyFilesSteps(
+  member: TrialHost,
+  host: TrialHost,
+  { quorum, totem }: CorosyncConf,
+  readConf: () => string,
+  more: readonly string[] = [],
+): HostStep[] {
   const key = totem.keyFile ?? DEFAULT_KEY;
-  const paths = [key, ...(quorum.device === null ? [] : [QDEVICE_CERTIFICATES])];
+  const paths = [key, ...more];
   const copy: HostStep = {
     id: `copy-${host.name}`,
-    title: `Copy corosync.conf, the key${quorum.device === null ? '' : ' and the QDevice certificates'} to ${host.name}`,
+    title: `Copy corosync.conf and the key${more.length === 0 ? '' : 's'} to ${host.name}`,
     where: host.name,
     command: `ssh ${quote(member.name)} tar -C / -ch ${paths.map(quote).join(' ')} | tar -C / -xp`,
     async run() {
@@ -135,12 +143,13 @@ function copyFilesSteps(member: TrialHost, host: TrialHost, { quorum, totem }: C
 for path in ${paths.map(quote).join(' ')}; do [ ! -e "$path" ] || set -- "$@" "\${path#/}"; done
 [ $# = 0 ] || tar -C / -chf - "$@" | base64 -w 0`;
       const archive = await member.shell(pack, COPY_MS);
-      const unpack = withValues(`${MEMBERSHIP_SHELL}\n${UNPACK_JOIN_SCRIPT}`, {
-        key_file: key,
-        old_certificates: quorum.device === null ? '' : QDEVICE_CERTIFICATES,
-      });
-      await host.shell(unpack, COPY_MS, `${Buffer.from(text).toString('base64')}\n${archive}\n`);
+      const unpack = withValues(`${MEMBERSHIP_SHELL}\n${UNPACK_JOIN_SCRIPT}`, { key_file: key });
+      await host.shell(unpack, COPY_MS, `${Buffer.from(readConf()).toString('base64')}\n${archive}\n`);
     },
   };
-  return key === DEFAULT_KEY ? [copy] : [backupStep(host, 'key-before-join', [key]), copy];
+  return [
+    ...(key === DEFAULT_KEY ? [] : [backupStep(host, 'key-before-join', [key])]),
+    copy,
+    ...(quorum.device === null ? [] : [copyCertificatesStep(member, host)]),
+  ];
 }

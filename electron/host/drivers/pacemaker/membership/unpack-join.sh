@@ -5,7 +5,6 @@ set -e
 read -r conf
 read -r archive
 mkdir -p /etc/corosync
-[ -z "$old_certificates" ] || rm -rf "$old_certificates"
 [ -z "$archive" ] || printf %s "$archive" | base64 -d | tar -C / -xpf -
 [ ! -e "$key_file" ] || chmod 400 "$key_file"
 printf %s "$conf" | base64 -d > /etc/corosync/corosync.conf

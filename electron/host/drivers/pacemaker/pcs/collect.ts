@@ -1,16 +1,12 @@
 /** Collects the facts that the planners for pcs need. Changes nothing. */
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
-import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
-import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { noMemberReachable } from '../../../fleet/clusters.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
-import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
 import { PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { mergeInstallations, planInstallation } from '../../adopted/membership/packages.ts';
 import type { Installation, Requirement } from '../../adopted/membership/packages.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
-import { TrialHost } from '../../adopted/trial/trial-host.ts';
 import type { NamedNode } from './checks.ts';
 import { readPcsFacts, type PcsHost } from './facts.ts';
 
@@ -48,39 +44,11 @@ export async function collectNodes(
 export const listUnreachable = ({ nodes, status }: Survey): NamedNode[] =>
   absentOf({ status }).filter(({ nodeId }) => !nodes.some((node) => node.nodeId === nodeId));
 
-/** pcs looks a QDevice host up by the value of `host` in corosync.conf, so that is its name here. */
-export function collectServer({ entry, ssh }: RemoteHost, address: string): Promise<PcsHost> {
-  if (ssh === null) throw new Error(notConnected(entry.name));
-  return collectHost({ name: address, address, host: new TrialHost(entry.name, 0, ssh) });
-}
-
-/** Finds the connected host of the app that has this name or address, as `node` resolves it. */
-export async function findServer(fleet: Fleet, node: TrialHost, address: string): Promise<RemoteHost | null> {
-  const resolved = await node.shell(`limited 20 getent ahosts ${quote(address)} | cut -d ' ' -f 1`, 30_000);
-  const wanted = new Set([address, ...resolved.split('\n')]);
-  const hasAddress = ({ adopted, entry }: RemoteHost): boolean =>
-    wanted.has(entry.address) ||
-    (valueOf(adopted?.observation.addresses)?.some((own) => wanted.has(own.address)) ?? false);
-  const connected = fleet.hosts().flatMap(({ id }) => (fleet.host(id).ssh === null ? [] : fleet.host(id)));
-  return connected.find(hasAddress) ?? null;
-}
-
 export const planPackages = async (
   hosts: readonly PcsHost[],
   requirements: readonly Requirement[],
 ): Promise<Installation> =>
   mergeInstallations(await Promise.all(hosts.map(({ host }) => planInstallation(host, requirements))));
-
-/** On Debian, pcs does not depend on the package that creates hacluster, the user that pcsd's tokens belong to. */
-export const planServerPackages = (
-  { facts, host }: PcsHost,
-  more: readonly Requirement[] = [],
-): Promise<Installation> =>
-  planInstallation(host, [
-    PCS_PACKAGE,
-    ...(facts.hasApt && facts.account === 'missing' ? [{ program: 'crm_mon', package: 'pacemaker-cli-utils' }] : []),
-    ...more,
-  ]);
 
 /** The packages of the fence agents in use, and a warning for each agent that is in no package and missing on a new host. */
 export async function collectFenceAgents(

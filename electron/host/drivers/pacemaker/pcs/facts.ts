@@ -19,10 +19,7 @@ export interface PcsFacts {
   readonly addresses: readonly string[];
   /** The address that the name of each other host resolves to here. Empty if it does not resolve. */
   readonly resolved: ReadonlyMap<string, string>;
-  readonly hasQnetdCertificates: boolean;
   readonly hasQDeviceCertificates: boolean;
-  /** The clusters that are connected to corosync-qnetd on this host. */
-  readonly servedClusters: readonly string[];
   readonly sbd: { readonly devices: readonly string[]; readonly watchdog: string | null };
 }
 
@@ -53,9 +50,7 @@ export function readPcsFacts(output: string): PcsFacts {
     peers: new Map(values('known').map((name) => [name, readStatus(name)])),
     addresses: values('address'),
     resolved: new Map(values('resolves').map((line) => [line.replace(/ .*/, ''), line.split(' ')[1] ?? ''])),
-    hasQnetdCertificates: values('certificates').includes('qnetd'),
     hasQDeviceCertificates: values('certificates').includes('qdevice/net'),
-    servedClusters: values('serves'),
     sbd: {
       devices: (values('SBD_DEVICE')[0] ?? '').split(';').flatMap((device) => device.trim() || []),
       watchdog: values('SBD_WATCHDOG_DEV')[0] ?? null,

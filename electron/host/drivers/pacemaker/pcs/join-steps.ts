@@ -1,18 +1,21 @@
 /** The steps of a join with pcs, in order. */
 import { deviceOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { predictJoin } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
-import { quoteAll } from '../../../../../agent/core/shell-word.ts';
+import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { SBD_FILES } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
-import { backupStep } from '../../adopted/membership/backup.ts';
+import { backupStep, backupWithUndo } from '../../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
 import type { NewNode } from '../../adopted/new-node.ts';
+import { voteStep } from '../../adopted/qdevice/clients.ts';
 import { notSeen, until } from '../../adopted/wait.ts';
 import { stopStackStep } from '../membership/host-steps.ts';
 import type { JoinGuards } from '../membership/join-guards.ts';
+import { copyFilesSteps } from '../membership/own-join.ts';
 import type { PcsHost } from './facts.ts';
-import { backupWithUndo, commandOnEach, CONF_FILE, PCS_MS, restoreConf, waitForVote, withAdvice } from './steps.ts';
+import { commandOnEach, CONF_FILE, PCS_MS, readConf, restoreConf, withAdvice } from './steps.ts';
 import type { Trust } from './trust.ts';
 
 interface JoiningHost extends PcsHost {
@@ -26,6 +29,8 @@ interface Join {
   readonly trust: Trust;
   /** Further options for `pcs cluster node add`. */
   readonly flags: readonly string[];
+  /** False with a QDevice server that has no pcsd. The app then does the work of `pcs cluster node add`. */
+  readonly canPcsAdd: boolean;
 }
 
 /** The pcsd of every node adopts the copy with the highest version, so old ones could replace those of the cluster. */
@@ -50,10 +55,14 @@ export function listJoinSteps(join: Join): HostStep[] {
       command: `rm -f ${SYNCED_FILES.join(' ')}`,
     }),
     ...trust.stepsOnJoining,
-    ...requestCertificate(join),
     ...hold,
+    ...(join.canPcsAdd ? [] : guards.steps.authkey),
     // One at a time, because each node that is listed and has not started raises the quorum.
-    ...joining.flatMap((host, index) => [addNode(join, host, joining.slice(0, index)), ...startCorosync(join, host)]),
+    ...joining.flatMap((host, index) => [
+      ...(join.canPcsAdd ? [] : copyFiles(join, host, joining.slice(0, index + 1))),
+      addNode(join, host, joining.slice(0, index)),
+      ...startCorosync(join, host),
+    ]),
     // Pacemaker starts only now, so it never runs on a host that is cut off from the members.
     commandOnEach(hosts, {
       id: 'start-pacemaker',
@@ -66,19 +75,28 @@ export function listJoinSteps(join: Join): HostStep[] {
   ];
 }
 
-/** A QDevice that was configured by hand with `tls: off` has no certificate database, in which pcs creates its request. */
-function requestCertificate({ guards: { survey }, members: [leader] }: Join): HostStep[] {
-  const device = deviceOf(survey.present);
-  if (device === null || leader.facts.hasQDeviceCertificates) return [];
-  const cluster = model(parse(survey.present)).totem.clusterName ?? '';
-  const command = `pcs quorum device setup_local_qnetd_certs ${quoteAll([device.host, cluster])}`;
+function predictConf({ survey }: JoinGuards, added: readonly JoiningHost[]): string {
+  const nodes = added.map(({ node }) => node);
+  const text = predictJoin(survey.present, nodes);
+  if (!text.ok) throw new Error(text.error);
+  return text.value;
+}
+
+/** `added`: the hosts that have joined by then, with this one. */
+function copyFiles({ guards, members: [leader] }: Join, { host, name }: JoiningHost, added: readonly JoiningHost[]): HostStep[] {
+  const more = [...SYNCED_FILES, ...(guards.usesSbd ? SBD_FILES : [])];
+  const conf = model(parse(guards.survey.present));
+  // pcs writes the name of each node into its own file.
+  const rename = `s/^\\(SBD_OPTS=.*-n \\)[^ "']*/\\1${name}/`;
+  const command = `for file in ${SBD_FILES.join(' ')}; do [ ! -e "$file" ] || sed -i ${quote(rename)} "$file"; done && systemctl enable sbd`;
   return [
-    commandStep(leader.host, { id: 'certificate', title: 'Get a QDevice certificate', command, timeoutMs: PCS_MS }),
+    ...copyFilesSteps(leader.host, host, conf, () => predictConf(guards, added), more),
+    ...(guards.usesSbd ? [commandStep(host, { id: `sbd-${name}`, title: 'Enable sbd', command })] : []),
   ];
 }
 
 /** `earlier`: the hosts that this procedure has added before. */
-function addNode({ flags, guards, members }: Join, joining: JoiningHost, earlier: readonly PcsHost[]): HostStep {
+function addNode({ canPcsAdd, flags, guards, members }: Join, joining: JoiningHost, earlier: readonly JoiningHost[]): HostStep {
   const [leader] = members;
   const { host, name, node } = joining;
   const { devices, watchdog } = leader.facts.sbd;
@@ -90,6 +108,7 @@ function addNode({ flags, guards, members }: Join, joining: JoiningHost, earlier
     command: `pcs cluster node add ${quoteAll([name, ...addresses, ...(guards.usesSbd ? sbd : []), ...flags])}`,
     timeoutMs: PCS_MS,
   });
+  const hosts = [...members, ...earlier].map((member) => member.host);
   let before = guards.survey.present;
   const undo: HostAction = {
     id: `undo-add-${name}`,
@@ -101,20 +120,18 @@ function addNode({ flags, guards, members }: Join, joining: JoiningHost, earlier
       await stopStackStep(host, '')
         .run(context)
         .catch((error: unknown) => context.log(`${name} could not be stopped: ${messageOf(error)}`));
-      await restoreConf(
-        [...members, ...earlier].map((member) => member.host),
-        before,
-      );
+      await restoreConf(hosts, before);
       if (guards.usesSbd && valueOf(node.facts?.observation.sbd)?.isEnabled !== true)
         await host.shell('systemctl disable sbd 2>&1', 60_000);
     },
   };
   return {
     ...add,
+    ...(!canPcsAdd && { command: 'editor corosync.conf && pcs cluster sync && pcs cluster reload corosync' }),
     undo,
     async run(context) {
-      if (earlier.length > 0) before = `${await leader.host.shell(`cat ${CONF_FILE}`, 30_000)}\n`;
-      await add.run(context);
+      if (earlier.length > 0) before = await readConf(hosts);
+      await (canPcsAdd ? add.run(context) : restoreConf(hosts, predictConf(guards, [...earlier, joining])));
     },
   };
 }
@@ -144,6 +161,6 @@ function startCorosync({ guards: { startTimeoutMs, survey } }: Join, { host, nam
     // A host that is cut off would compete with the members for the vote, so its client starts only now.
     ...(deviceOf(survey.present) === null
       ? []
-      : [start('corosync-qdevice', 'Start the QDevice client'), waitForVote([host], `vote-${name}`)]),
+      : [start('corosync-qdevice', 'Start the QDevice client'), { ...voteStep([host]), id: `vote-${name}`, commits: false }]),
   ];
 }

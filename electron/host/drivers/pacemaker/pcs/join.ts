@@ -4,13 +4,15 @@ import { corosyncVersionOf, packageOf } from '../../../../../agent/core/health/o
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations } from '../../adopted/membership/packages.ts';
 import { prepareProcedure } from '../../adopted/membership/procedure.ts';
+import { OPENSSL_PACKAGE } from '../../adopted/qdevice/preparation.ts';
 import type { NewNode } from '../../adopted/new-node.ts';
 import { prepareJoinGuards } from '../membership/join-guards.ts';
 import { checkConf, checkVersions, describeRewrite, skipOffline } from './checks.ts';
-import { collectFenceAgents, collectHost, collectNodes, collectServer, findServer } from './collect.ts';
-import { listUnreachable, PCS_PACKAGE, planPackages, planServerPackages, QDEVICE_PACKAGE } from './collect.ts';
+import { collectFenceAgents, collectHost, collectNodes } from './collect.ts';
+import { listUnreachable, PCS_PACKAGE, planPackages, QDEVICE_PACKAGE } from './collect.ts';
+import { statusOf } from './facts.ts';
 import { listJoinSteps } from './join-steps.ts';
-import { checkAlgorithm, checkQDeviceAccess } from './qdevice-checks.ts';
+import { checkAlgorithm } from './qdevice-checks.ts';
 import { planTrust } from './trust.ts';
 
 const STACK_PACKAGES = [
@@ -36,14 +38,15 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
       node,
     })),
   );
-  const serverLink = device === null ? null : await findServer(fleet, leader.host, device.host);
-  const servers = device === null || serverLink === null ? [] : [await collectServer(serverLink, device.host)];
+  // "pcs cluster node add" has the pcsd of the QDevice server sign a certificate, even with `tls: off`.
+  const canPcsAdd =
+    device === null || (leader.facts.hasQDeviceCertificates && statusOf(leader, device.host) === 'online');
 
   const fenceAgents = await collectFenceAgents(leader, joining);
   const requirements = [
     ...STACK_PACKAGES,
     PCS_PACKAGE,
-    ...(device === null ? [] : [QDEVICE_PACKAGE]),
+    ...(device === null ? [] : [QDEVICE_PACKAGE, OPENSSL_PACKAGE]),
     ...(guards.usesSbd ? [SBD_PACKAGE] : []),
     ...fenceAgents.requirements,
   ];
@@ -51,16 +54,15 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
     await Promise.all([
       planPackages(members, [PCS_PACKAGE]),
       planPackages(joining, requirements),
-      ...servers.map((server) => planServerPackages(server)),
     ]),
   );
-  const trust = planTrust({ members, joining, others: servers });
+  const trust = planTrust({ members, joining });
   const skipped = skipOffline(survey.present, listUnreachable(survey));
   // The installation replaces the shared check, which refuses a host without Corosync.
   const replaced = nodes
     .filter(lacksCorosync)
     .map(({ name }) => (nodes.length === 1 ? 'corosync' : `corosync-${name}`));
-  const steps = listJoinSteps({ guards, members, joining, trust, flags: skipped.flags });
+  const steps = listJoinSteps({ guards, members, joining, trust, flags: skipped.flags, canPcsAdd });
   return {
     apart: null,
     places: guards.places,
@@ -68,9 +70,8 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
       tool: 'pcs',
       checks: [
         ...guards.checks.filter(({ id }) => !replaced.includes(id)),
-        ...checkVersions([...members, ...joining, ...servers]),
+        ...checkVersions([...members, ...joining]),
         ...checkConf(survey),
-        ...(device === null ? [] : checkQDeviceAccess(leader, device.host, servers.length > 0)),
         ...checkAlgorithm(guards.after),
         ...fenceAgents.checks,
         ...installation.checks,
@@ -78,7 +79,7 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
       ],
       confirmations: [...installation.confirmations, ...skipped.confirmations],
       passwords: trust.passwords,
-      losses: [...guards.losses, ...describeRewrite(survey.present), ...skipped.losses, ...trust.losses],
+      losses: [...guards.losses, ...(canPcsAdd ? describeRewrite(survey.present) : []), ...skipped.losses, ...trust.losses],
       tolerance: guards.tolerance,
       health: guards.health,
       steps: [...installation.steps, ...steps],

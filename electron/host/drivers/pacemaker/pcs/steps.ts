@@ -1,17 +1,13 @@
 /** Steps that several procedures for pcs have. */
 import { messageOf } from '../../../../../agent/core/result.ts';
-import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { withFullStop } from '../../../../../agent/core/typography.ts';
 import { PCS_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
-import { backupStep } from '../../adopted/membership/backup.ts';
-import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
+import { commandStep, type HostAction } from '../../adopted/membership/procedure.ts';
 import { restoreOnSurvivors } from '../../adopted/membership/survivors.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
-import { until } from '../../adopted/wait.ts';
 
 /** pcs sends up to twenty requests in a row, and waits 60 s for each. */
 export const PCS_MS = 600_000;
-const VOTE_MS = 60_000;
 
 export const CONF_FILE = '/etc/corosync/corosync.conf';
 
@@ -54,34 +50,8 @@ export const withAdvice = (action: HostAction, advice: string): HostAction => ({
     }),
 });
 
-/** A backup whose undo puts these paths back as they were, also those that did not exist. */
-export function backupWithUndo(host: TrialHost, label: string, paths: readonly string[]): HostStep {
-  const backup = backupStep(host, label, paths);
-  let isSaved = false;
-  return {
-    ...backup,
-    async run(context) {
-      await backup.run(context);
-      isSaved = true;
-    },
-    undo: {
-      id: `undo-${backup.id}`,
-      title: `Restore ${paths.join(', ')}`,
-      where: host.name,
-      command: null,
-      async run() {
-        if (!isSaved) return;
-        const archive = backup.archive();
-        const remove = `rm -rf ${quoteAll(paths)}`;
-        const file = quoteAll([archive ?? '']);
-        await host.shell(archive === null ? remove : `[ -s ${file} ] && ${remove} && tar -xpzf ${file} -C /`, 60_000);
-      },
-    },
-  };
-}
-
 /**
- * Writes the former corosync.conf to all hosts, and reloads it from the first. It does not use pcs, because the failure may be that of
+ * Writes this corosync.conf to all hosts, and reloads it from the first. It does not use pcs, because the failure may be that of
  * a pcsd, and pcs would not bring the comments back.
  */
 export const restoreConf = (hosts: readonly TrialHost[], text: string): Promise<void> =>
@@ -92,18 +62,7 @@ export const restoreConf = (hosts: readonly TrialHost[], text: string): Promise<
     if (results.includes('changed')) await survivors[0].shell('limited 60 corosync-cfgtool -R 2>&1', 90_000);
   });
 
-export const waitForVote = (hosts: readonly TrialHost[], id: string): HostAction => ({
-  id,
-  title: 'Wait for the QDevice vote',
-  where: listHosts(hosts),
-  command: 'pcs quorum status',
-  run: () =>
-    until(VOTE_MS, async () => {
-      const script = `${STACK_SHELL}\nhas_qdevice_vote && echo yes; exit 0`;
-      const answers = await Promise.all(hosts.map((host) => host.shell(script, 30_000)));
-      const lacking = hosts.filter((_host, index) => answers[index] !== 'yes');
-      return lacking.length === 0
-        ? null
-        : `The QDevice is not voting for ${listHosts(lacking)}. See "journalctl -u corosync-qdevice" there`;
-    }),
-});
+export async function readConf([host]: readonly TrialHost[]): Promise<string> {
+  if (host === undefined) throw new Error('No node is responding.');
+  return `${await host.shell(`cat ${CONF_FILE}`, 30_000)}\n`;
+}

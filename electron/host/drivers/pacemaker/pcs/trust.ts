@@ -18,7 +18,7 @@ interface TrustRequest {
   /** The reachable nodes that stay. The first one runs the commands of the procedure. */
   readonly members: readonly [PcsHost, ...PcsHost[]];
   readonly joining?: readonly PcsHost[];
-  /** Hosts that the members contact, but that need no tokens themselves: a leaving node, or the QDevice host. */
+  /** Hosts that the members contact, but that need no tokens themselves, such as a leaving node. */
   readonly others?: readonly PcsHost[];
 }
 
