@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { knock } from '../../../agent/os/knock.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { findSshAddress, planSshTrust } from '../../../electron/host/drivers/adopted/membership/ssh-trust.ts';
+import { findSshAddress, planSshTrust, tryLogin } from '../../../electron/host/drivers/adopted/membership/ssh-trust.ts';
 import { probeScript } from '../../../electron/host/drivers/proxmox/flow-probe.ts';
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import { openConnection, type SshConnection } from '../../../electron/host/ssh/connection.ts';
@@ -43,20 +43,18 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
     await lab?.down();
   });
 
-  test('port probes and the search for a trusted node add none', async () => {
+  test('port probes add none', async () => {
     const flow = `tcp ${lab.hosts[1]?.address} ${server.address} 22`;
     for (let round = 0; round < 5; round += 1) {
       assert.equal(await knock(server.address, 22, 10_000), 'open');
       assert.equal(await findSshAddress(from, to, ['127.0.0.1', from.name, server.address]), server.address);
       assert.equal(await from.shell(probeScript(1), 30_000, `send ${flow}\n`), `open ${flow}`);
-      assert.equal(await findTrustedNode([from], server.address, null), null);
     }
     await from.shell(
       'mkdir -p /root/.ssh && cat >> /root/.ssh/known_hosts',
       30_000,
       `${server.address} ${await server.run('cat /etc/ssh/ssh_host_ed25519_key.pub')}\n`,
     );
-    assert.equal(await findTrustedNode([from], server.address, to), null);
     assert.equal(await knock(server.address, 23, 10_000), 'refused');
     assert.equal(await readLog(), '');
   });
@@ -70,7 +68,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
     };
     const tryFromNode = async (): Promise<void> => {
       for (let round = 0; round < 5; round += 1)
-        assert.equal(await findTrustedNode([from], server.address, null), null);
+        assert.match(await tryLogin(from, server.address), /denied/);
     };
     await from.shell(`ssh-keygen -q -t rsa -N '' -f /root/.ssh/id_rsa`, 60_000);
     await Promise.all([tryFromApp(), tryFromNode()]);
@@ -84,7 +82,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
     const context = { log: () => undefined, passwords: {} };
     for (const step of steps.slice(0, -1)) await step.run(context);
     await steps.at(-1)?.run(context);
-    assert.equal((await findTrustedNode([from], server.address, to))?.name, from.name);
+    assert.equal(await tryLogin(from, server.address), 'ok');
 
     await to.shell(
       `echo 'PerSourcePenalties noauth:120s' >> /etc/ssh/sshd_config.d/penalties.conf\nsystemctl restart ssh`,

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/core/conf/index.ts';
-import { whyNotRenewed } from '../../../agent/core/conf/predicted-conf.ts';
+import { renewDevice, whyNotRenewed } from '../../../agent/core/conf/predicted-conf.ts';
 import type { CreateRequest } from '../../../agent/rpc/api.ts';
 import type { Check } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
+import * as server from '../../../electron/host/drivers/adopted/qdevice/rules.ts';
 import * as creation from '../../../electron/host/drivers/proxmox/creation-rules.ts';
 import * as qdevice from '../../../electron/host/drivers/proxmox/qdevice-rules.ts';
 import { restoreDeviceSection } from '../../../electron/host/drivers/proxmox/qdevice-steps.ts';
@@ -50,7 +51,7 @@ describe('a QDevice', () => {
   });
 
   test('shares its host with other clusters, but not with one of the same name', () => {
-    const check = (output: string): Check[] => qdevice.checkQnetd('arbiter', qdevice.readQnetd(output), 'virt');
+    const check = (output: string): Check[] => server.checkQnetd('arbiter', server.readQnetd(output), 'virt');
     assert.deepEqual(check('running'), []);
     assert.equal(check('running\ncluster lab')[0]?.state, 'pass');
     assert.match(failures(check('running\ncluster lab\ncluster virt')), /already serves a cluster named virt/);
@@ -60,8 +61,8 @@ describe('a QDevice', () => {
 
   test('accepts a refused connection only while corosync-qnetd does not run', () => {
     const state = (result: string, isRunning: boolean): Check['state'] =>
-      qdevice.checkQnetdPort(
-        '192.0.2.9',
+      server.checkQnetdPort(
+        { host: '192.0.2.9', port: 5403 },
         [
           { node: 'pve1', result: 'open' },
           { node: 'pve2', result },
@@ -90,6 +91,17 @@ describe('a QDevice', () => {
     );
   });
 
+  test('keeps its settings when it is set up again, but not a tie breaker that has left', () => {
+    const setNet = (text: string, name: string, value: string) => setValue(text, 'quorum.device.net', name, value);
+    const renew = (tieBreaker: string): string => {
+      const three = setNet(withDevice(confOf(3), '192.0.2.9'), 'port', '15403');
+      return renewDevice(setNet(three, 'tie_breaker', tieBreaker), confOf(2));
+    };
+    const pair = setNet(withDevice(confOf(2), '192.0.2.9'), 'port', '15403');
+    assert.deepEqual(cmapOf(renew('3')), cmapOf(pair));
+    assert.deepEqual(cmapOf(renew('2')), cmapOf(setNet(pair, 'tie_breaker', '2')));
+  });
+
   test('has its custom settings listed, and gets them back from an undo', () => {
     const plain = withDevice(confOf(2), '192.0.2.9');
     const custom = setValue(
@@ -106,7 +118,7 @@ describe('a QDevice', () => {
     const removed = setValue(withoutDevice(custom), 'totem', 'config_version', '8');
     assert.deepEqual(
       cmapOf(restoreDeviceSection(removed, custom)),
-      cmapOf(setValue(custom, 'totem', 'config_version', '9')),
+      cmapOf(setValue(custom, 'totem', 'config_version', '8')),
     );
   });
 });

@@ -86,7 +86,7 @@ describe('joins on Proxmox VE', { skip: whyNoHosts() }, () => {
 
   test('two hosts join in one plan, and the QDevice votes for all four nodes', async () => {
     const plan = await on.planJoin(['hp3', 'hp4']);
-    assert.deepEqual(listSubcommands(plan), ['qdevice remove', 'add', 'add', 'qdevice setup']);
+    assert.deepEqual(listSubcommands(plan), ['qdevice remove', 'add', 'add']);
     assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
     const losses = await on.countQuorumLosses();
     await on.join(['hp3', 'hp4']);

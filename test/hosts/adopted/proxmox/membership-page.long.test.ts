@@ -143,7 +143,7 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     assert.equal(await at('plan-steps').count(), 1, await at('qdevice-dialog').innerText());
     await at('plan-steps').getByRole('button').click();
     await at('qdevice-dialog')
-      .getByText(`pvecm qdevice setup ${hosts.address('qnetd')}`)
+      .getByText('corosync-qnetd-certutil -s')
       .waitFor();
     await inAllLooks(view, 'pvecm-qdevice');
     await start(at('qdevice-confirm'), 'add-qdevice');

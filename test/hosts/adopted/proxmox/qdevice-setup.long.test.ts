@@ -94,7 +94,7 @@ describe('a new Proxmox VE cluster and its QDevice', { skip: whyNoHosts() }, () 
     await on.run('hp2', 'touch /run/fail-corosync-qdevice-start');
     const trust = await on.run('qnetd', 'cat /root/.ssh/authorized_keys');
     const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
-    assert.match(error ?? '', /systemctl start corosync-qdevice.* The cluster is as healthy as before\.$/s);
+    assert.match(error ?? '', /^hp2: .*corosync-qdevice.* The cluster is as healthy as before\.$/s);
     assert.doesNotMatch(error ?? '', /rollback step/);
     await on.assertNoQDevice(['hp1', 'hp2']);
     assert.equal(await on.run('qnetd', 'cat /root/.ssh/authorized_keys'), trust);

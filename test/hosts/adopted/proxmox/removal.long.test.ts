@@ -87,7 +87,7 @@ describe('removals on Proxmox VE', { skip: whyNoHosts() }, () => {
     await powerOff(['hp3', 'hp4'], 3);
     await on.hosts.waitUntilWritable(['hp1', 'hp2']);
     const { procedure } = await planRemoval(['hp3', 'hp4']);
-    assert.deepEqual(listSubcommands(procedure), ['delnode hp3', 'delnode hp4', 'qdevice remove', 'qdevice setup']);
+    assert.deepEqual(listSubcommands(procedure), ['delnode hp3', 'delnode hp4', 'qdevice remove']);
     const losses = await on.countQuorumLosses();
     await remove(['hp3', 'hp4']);
     await on.assertCluster(['hp1', 'hp2'], { hasQDevice: true });

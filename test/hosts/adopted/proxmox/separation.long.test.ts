@@ -51,7 +51,6 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
       'mkdir -p /etc/corosync/qdevice/net/nssdb && echo old > /etc/corosync/qdevice/net/nssdb/cert9.db',
     );
     const plan = await on.planQDevice();
-    assert.deepEqual(listCommands(plan), [`pvecm qdevice setup ${on.hosts.address('qnetd')} --force`]);
     assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
     const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
     assert.match(error ?? '', /^Confirm this first: Add the QDevice although the node count is odd/);
@@ -99,7 +98,6 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     assert.deepEqual(listCommands(plan), [
       'pvecm qdevice remove',
       'pvecm delnode hp3',
-      `pvecm qdevice setup ${on.hosts.address('qnetd')}`,
     ]);
     assert.match(plan.confirmations[0]?.text ?? '', /shares images with the cluster/);
     assert.match(plan.losses.join('\n'), /hp3 keeps guest 300, .*\n.*the cluster's guest 100 /);

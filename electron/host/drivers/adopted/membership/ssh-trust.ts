@@ -148,11 +148,11 @@ echo "$name"; find_known_host "$name"`;
   };
 }
 
-/** Resolves to the output of try_login in ssh-trust.sh. `options`: further arguments of ssh. */
-export async function tryLogin(from: TrialHost, address: string, options = ''): Promise<string> {
+/** Resolves to the output of try_login in ssh-trust.sh. */
+export async function tryLogin(from: TrialHost, address: string): Promise<string> {
   const route = `${from.name} to ${address}`;
   await penalties.wait(route);
-  const result = await runScript(from, `try_login ${options} ${quote(`root@${address}`)}`);
+  const result = await runScript(from, `try_login ${quote(`root@${address}`)}`);
   if (result !== 'ok' && result !== 'banned')
     penalties.add(route, /denied|authentication/i.test(result) ? PENALTY_MS.authfail : PENALTY_MS.noauth);
   return result;
@@ -231,17 +231,4 @@ case $address in '' | 127.* | ::1) exit 0 ;; esac
     if ((await runScript(from, script, own)) === 'open') return address;
   }
   return null;
-}
-
-/** Whether a login by key can succeed, as far as the files tell. A failed login would count towards a ban. */
-export async function mayLogIn(from: TrialHost, address: string, to: TrialHost | null): Promise<boolean> {
-  const script = `name=$(known_hosts_name ${quote(address)})
-for known_hosts in $(ssh -G ${quote(`root@${address}`)} 2>/dev/null </dev/null | sed -nE 's/^(user|global)knownhostsfile //p' | sed 's|~/|/root/|g'); do
-  [ ! -e "$known_hosts" ] || ssh-keygen -F "$name" -f "$known_hosts" 2>/dev/null
-done
-exit 0`;
-  if ((await runScript(from, script)) === '') return false;
-  if (to === null) return true;
-  const publicKey = await readPublicKey(from).catch(() => null);
-  return publicKey !== null && isAuthorized(to, publicKey).catch(() => true);
 }
