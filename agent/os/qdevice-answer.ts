@@ -64,10 +64,14 @@ function readCertificateAnswer(
   }
   const name = own.toLegacyObject().subject.CN;
   if (name !== clusterName)
-    return err(`The certificate is for the cluster ${String(name)}, not for ${clusterName}. Run the command shown here.`);
+    return err(
+      `The certificate is for the cluster ${String(name)}, not for ${clusterName}. Run the command shown here.`,
+    );
   const authority = certificates.find(({ ca, publicKey }) => ca && own.verify(publicKey));
   if (authority === undefined || !authority.verify(authority.publicKey))
-    return err(`The CA that has signed the certificate is missing from the output, or one of them is damaged. ${COPY_AGAIN}`);
+    return err(
+      `The CA that has signed the certificate is missing from the output, or one of them is damaged. ${COPY_AGAIN}`,
+    );
   return ok({
     kind: 'certificate',
     publicKey: publicKeyOf(own),

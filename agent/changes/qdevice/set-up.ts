@@ -19,7 +19,12 @@ import type { Stage } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { forgetRequest, requestCertificate, takeAnswer } from '../../node/qdevice/request.ts';
 import { until } from '../../os/wait.ts';
-import { readCredentials, type QDeviceCredentials, removeCredentials, writeCredentials } from '../../node/qdevice/credentials.ts';
+import {
+  readCredentials,
+  type QDeviceCredentials,
+  removeCredentials,
+  writeCredentials,
+} from '../../node/qdevice/credentials.ts';
 import { qdeviceSentences, withoutQDevice, withQDevice, type QDeviceRequest } from './plan.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -56,7 +61,11 @@ const CLIENT_MS = 45_000;
 /** A node tries its client again after half a minute (client.ts). */
 const RENEWAL_MS = 90_000;
 
-const RENEW = { id: 'renew', title: 'Give all nodes the new credentials, and wait for the QDevice vote', command: null };
+const RENEW = {
+  id: 'renew',
+  title: 'Give all nodes the new credentials, and wait for the QDevice vote',
+  command: null,
+};
 
 const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly PlannedStep[] => [
   { id: 'begin', title: 'Check that all nodes are online', command: 'pvecm status' },
@@ -82,7 +91,10 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
 ];
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
-export async function planQDevice(node: Node, request: QDeviceRequest & Pick<AddQDeviceRequest, 'isPasted'>): Promise<QDevicePlan> {
+export async function planQDevice(
+  node: Node,
+  request: QDeviceRequest & Pick<AddQDeviceRequest, 'isPasted'>,
+): Promise<QDevicePlan> {
   const { present, status } = await changeableConf(node);
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
@@ -92,7 +104,11 @@ export async function planQDevice(node: Node, request: QDeviceRequest & Pick<Add
   const lack = status.engine === BUNDLED ? null : whyNoQdevice(node.packages);
   if (lack !== null) throw new Error(lack);
   const { prepare, accept } = qdeviceRecipe(status.engine, request.host, status.clusterName);
-  const onHost = (request.isPasted === true ? [] : [prepare, accept]).map(({ title, command }) => ({ id: title, title, command }));
+  const onHost = (request.isPasted === true ? [] : [prepare, accept]).map(({ title, command }) => ({
+    id: title,
+    title,
+    command,
+  }));
   return {
     host: request.host,
     clusterName: status.clusterName,
@@ -142,7 +158,9 @@ export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher
       await rollOut(self, change, watcher, async () => ({ text, status, present }));
     }
   } catch (error) {
-    await (earlier === null ? removeCredentials(self.tree) : writeCredentials(self.tree, earlier)).catch(() => undefined);
+    await (earlier === null ? removeCredentials(self.tree) : writeCredentials(self.tree, earlier)).catch(
+      () => undefined,
+    );
     throw error;
   }
   if (!isSharedKey) await forgetRequest();
@@ -156,7 +174,9 @@ async function waitForVote({ engine }: Node, host: string): Promise<void> {
     return members.length > 0 && members.every(({ votes }) => votes);
   };
   if (!(await until(hasVote, RENEWAL_MS, 500)))
-    throw new Error(`the QDevice ${host} is not voting with the new credentials: check that it runs, and that the answer came from it`);
+    throw new Error(
+      `the QDevice ${host} is not voting with the new credentials: check that it runs, and that the answer came from it`,
+    );
 }
 
 /** Null when there is no QDevice. Rejects with a sentence that says why it cannot be done. Changes nothing. */

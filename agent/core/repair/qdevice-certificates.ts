@@ -27,7 +27,8 @@ function findFault({ node }: Member, ca: string | null, host: string): string | 
   if (hasQDeviceVote(node)) return null;
   if (certificates === null) return 'It has no QDevice certificates.';
   if (certificates?.isValid === false) return 'Its cluster certificate is missing or has expired.';
-  if (ca !== null && certificates !== undefined) return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
+  if (ca !== null && certificates !== undefined)
+    return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
   const line = log.slice(-5).findLast((text) => text.includes('qdevice') && TLS_ERROR.test(text));
   return line === undefined ? null : `Its client reports a certificate error: ${line}`;
 }

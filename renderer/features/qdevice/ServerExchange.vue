@@ -29,7 +29,8 @@ const request = () => call.run(async () => void (plain.value = await backend.req
 const readFile = (file: File | undefined) =>
   call.run(async () => {
     if (file === undefined) return;
-    if (file.size === 0 || file.size > MAX_FILE_BYTES) throw new Error(`${file.name} is not the output of the command.`);
+    if (file.size === 0 || file.size > MAX_FILE_BYTES)
+      throw new Error(`${file.name} is not the output of the command.`);
     answer.value = await file.text();
   });
 

@@ -140,7 +140,13 @@ async function add(): Promise<void> {
           <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
         </Field>
         <div class="server">
-          <TextField v-if="hostId === WITHOUT_SSH" v-model="address" label="Address" @change="enter()" @blur="enter()" />
+          <TextField
+            v-if="hostId === WITHOUT_SSH"
+            v-model="address"
+            label="Address"
+            @change="enter()"
+            @blur="enter()"
+          />
           <TextField v-model="port" label="TCP port" :error="portError" @change="enter()" @blur="enter()" />
         </div>
       </template>

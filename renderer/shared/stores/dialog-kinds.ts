@@ -100,7 +100,12 @@ export type OpenDialog =
   | {
       readonly kind: 'add-qdevice';
       readonly clusterId: string;
-      readonly typed?: { readonly host: string; readonly port?: number; readonly note: string; readonly drawn?: string };
+      readonly typed?: {
+        readonly host: string;
+        readonly port?: number;
+        readonly note: string;
+        readonly drawn?: string;
+      };
     }
   | { readonly kind: 'remove-qdevice'; readonly clusterId: string }
   /** `link`: null to add one. */

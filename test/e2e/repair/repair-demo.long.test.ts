@@ -45,7 +45,10 @@ test('after Repair has forced quorum, the page asks to protect the data before t
   assertProtectsFirst(demo.cluster());
   assert.doesNotMatch(JSON.stringify(demo.app.snapshot().operations), /Bring demo\d back/);
   await inAllLooks(view, 'forced-quorum');
-  await assert.rejects(demo.api.planQDevice(demo.cluster().id, { hostId: demo.hostId('spare2') }), /Do not start or reconnect/);
+  await assert.rejects(
+    demo.api.planQDevice(demo.cluster().id, { hostId: demo.hostId('spare2') }),
+    /Do not start or reconnect/,
+  );
   await page.getByRole('link', { name: 'Timeline' }).click();
   await page.getByTestId('incident').getByText('Do not start or reconnect demo1 and demo2 yet.').first().waitFor();
   await inAllLooks(view, 'forced-quorum-timeline');

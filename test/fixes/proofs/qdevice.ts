@@ -38,7 +38,10 @@ pcs quorum device add model net host=${server.name} algorithm=lms`);
     const { id } = viewOf(rig);
     const { procedure } = await app.api.planQDevice(id, { hostId: hostIdOf(rig, server) });
     const confirmed = procedure?.confirmations.map((confirmation) => confirmation.id) ?? [];
-    await waitForOperation(rig, app.api.addQDevice(id, { hostId: hostIdOf(rig, server) }, { confirmed, passwords: {} }));
+    await waitForOperation(
+      rig,
+      app.api.addQDevice(id, { hostId: hostIdOf(rig, server) }, { confirmed, passwords: {} }),
+    );
   }
   await last.runOnConsole(waitFor(allVote(rig), 90));
 }

@@ -109,7 +109,10 @@ systemctl is-enabled corosync corosync-qdevice pacemaker; exit 0`),
     const id = await ours.findCluster(members);
     await hp2.run(runBeforeStart('corosync-qdevice', 'exit 1'));
     const earlier = await readCluster(members, []);
-    const { error, steps } = await ours.finish(ours.app.api.addQDevice(id, { hostId: ours.hostId(cluster.qnetd) }), 'failed');
+    const { error, steps } = await ours.finish(
+      ours.app.api.addQDevice(id, { hostId: ours.hostId(cluster.qnetd) }),
+      'failed',
+    );
     assert.equal(steps.find(({ state }) => state === 'failed')?.id, 'qdevice-start');
     assert.match(error ?? '', /corosync-qdevice[^]*The cluster is as healthy as before/);
     assert.deepEqual(await readCluster(members, []), earlier);

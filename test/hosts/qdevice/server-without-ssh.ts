@@ -64,7 +64,10 @@ export class ServerWithoutSsh {
     const foreign = await nodes[0]?.runOnConsole(
       'openssl req -new -newkey rsa:2048 -nodes -keyout /dev/null -subj /CN=other -outform DER 2>/dev/null | base64 -w 0',
     );
-    assert.match((await this.add(await this.exchange(withRequest(foreign ?? '')))) ?? '', /no node of this cluster has made/);
+    assert.match(
+      (await this.add(await this.exchange(withRequest(foreign ?? '')))) ?? '',
+      /no node of this cluster has made/,
+    );
     assert.deepEqual(await readStates(), before);
   }
 
@@ -73,7 +76,10 @@ export class ServerWithoutSsh {
       await waitForOutput(node, 'corosync-quorumtool -s', / A,V,.*\(local\)/);
       const status = await node.runOnConsole('corosync-qdevice-tool -sv');
       assert.match(status, new RegExp(`QNetd host:\\s+\\S+:${this.#port}\\n[^]*TLS active:\\s+Yes`));
-      assert.equal(await node.runOnConsole('ls -d /var/lib/ringmaster-qdevice /run/ringmaster-qdevice* 2>/dev/null; :'), '');
+      assert.equal(
+        await node.runOnConsole('ls -d /var/lib/ringmaster-qdevice /run/ringmaster-qdevice* 2>/dev/null; :'),
+        '',
+      );
     }
     assert.doesNotMatch(await this.#app.api.exportCommandLog({}), /PRIVATE KEY/);
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { until } from '../../node/lab-nodes.ts';
+import { COROSYNC_PACKAGES } from '../agent-target.ts';
 import { appOn, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -18,7 +19,8 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
   let app: HostApp;
   let hp1: Host, hp2: Host, nas: Host;
 
-  const waitForVotes = (count: number) => waitForOutput(hp2, 'pvecm status', new RegExp(`^Total votes: +${count}$`, 'm'));
+  const waitForVotes = (count: number) =>
+    waitForOutput(hp2, 'pvecm status', new RegExp(`^Total votes: +${count}$`, 'm'));
   const findCluster = (engine: string): Promise<string> =>
     until('the cluster', 120_000, () => {
       const [found] = app.snapshot().clusters;
@@ -27,11 +29,12 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
     });
 
   before(async () => {
-    lab = await HostLab.up(3, ['corosync', 'corosync-qdevice', 'corosync-qnetd']);
+    lab = await HostLab.up(3, COROSYNC_PACKAGES);
     const [first, second, third] = lab.hosts;
     assert.ok(first && second && third);
     [hp1, hp2, nas] = [first, second, third];
-    const stop = 'SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync corosync-qdevice; rm /etc/corosync/corosync.conf';
+    const stop =
+      'SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync corosync-qdevice; rm /etc/corosync/corosync.conf';
     await Promise.all(lab.hosts.map((host) => host.run(stop)));
     await installAgentOn(lab, [hp1, hp2]);
     await lab.allowLogin(hp2, hp1);
@@ -52,7 +55,9 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
     await hp1.run('cd /var/lib/ringmaster && tar -czf /root/agent.tgz agents runtimes');
     await nas.runOnConsole('mkdir -p /var/lib/ringmaster');
     copyFileSync(hp1.path('/root/agent.tgz'), nas.path('/root/agent.tgz'));
-    await nas.runOnConsole('cd /var/lib/ringmaster && tar -xzf /root/agent.tgz && agents/*/ringmaster-agent install --witness');
+    await nas.runOnConsole(
+      'cd /var/lib/ringmaster && tar -xzf /root/agent.tgz && agents/*/ringmaster-agent install --witness',
+    );
     const server = new ServerWithoutSsh(app, await findCluster('totem'), nas, 5403);
     assert.match((await server.add(await server.exchange((command) => command.slice(0, -9)))) ?? '', /contains no key/);
     assert.equal(await server.add(await server.exchange()), null);

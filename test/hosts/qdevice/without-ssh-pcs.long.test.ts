@@ -40,7 +40,9 @@ describe('a QDevice without SSH on pcs', { skip: whyNoHosts() }, () => {
 
   test('one pasted answer gives both nodes the vote, and restarts nothing', async () => {
     const starts = await readStarts(cluster.nodes);
-    await checkFootprint(cluster.nodes, 'QDevice', async () => assert.equal(await server.add(await server.exchange()), null));
+    await checkFootprint(cluster.nodes, 'QDevice', async () =>
+      assert.equal(await server.add(await server.exchange()), null),
+    );
     await server.assertVotes(cluster.nodes);
     assert.deepEqual(await readStarts(cluster.nodes), starts);
     assert.doesNotMatch(await cluster.nodes[1].run('corosync-quorumtool -s'), /2Node/);

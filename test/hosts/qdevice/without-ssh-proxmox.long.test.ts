@@ -31,7 +31,10 @@ describe('a QDevice without SSH on Proxmox VE', { skip: whyNoHosts() }, () => {
     const known = on.app.snapshot().operations.map(({ id }) => id);
     await view.page.getByTestId('qdevice-confirm').click();
     const find = () => on.app.snapshot().operations.find(({ id }) => !known.includes(id));
-    await on.finish(Promise.resolve({ operation: (await until('the operation', WAIT_MS, () => find() ?? false)).id }), 'done');
+    await on.finish(
+      Promise.resolve({ operation: (await until('the operation', WAIT_MS, () => find() ?? false)).id }),
+      'done',
+    );
     await view.page.keyboard.press('Escape');
     await server.assertVotes(hostsOf(PAIR));
     await on.assertCluster(PAIR, { hasQDevice: true });

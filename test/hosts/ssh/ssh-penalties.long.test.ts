@@ -67,8 +67,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
       }
     };
     const tryFromNode = async (): Promise<void> => {
-      for (let round = 0; round < 5; round += 1)
-        assert.match(await tryLogin(from, server.address), /denied/);
+      for (let round = 0; round < 5; round += 1) assert.match(await tryLogin(from, server.address), /denied/);
     };
     await from.shell(`ssh-keygen -q -t rsa -N '' -f /root/.ssh/id_rsa`, 60_000);
     await Promise.all([tryFromApp(), tryFromNode()]);

@@ -30,7 +30,11 @@ async function findAnswered(fleet: Fleet, clusterId: string, answer: string): Pr
   return client;
 }
 
-export async function planQDevice({ fleet }: DriverContext, clusterId: string, server: QDeviceServer): Promise<QDevicePlan> {
+export async function planQDevice(
+  { fleet }: DriverContext,
+  clusterId: string,
+  server: QDeviceServer,
+): Promise<QDevicePlan> {
   const needsAnswer = 'answer' in server && server.answer.trim() === '';
   if ('answer' in server && !needsAnswer) await findAnswered(fleet, clusterId, server.answer);
   const member = memberOf(fleet, clusterId);
@@ -49,7 +53,8 @@ export function addQDevice(context: DriverContext, clusterId: string, server: QD
       again: () => addQDevice(context, clusterId, server),
     },
     async (running) => {
-      const member = 'answer' in server ? await findAnswered(fleet, clusterId, server.answer) : memberOf(fleet, clusterId);
+      const member =
+        'answer' in server ? await findAnswered(fleet, clusterId, server.answer) : memberOf(fleet, clusterId);
       await cancellable(running, [member], async () => {
         const request = await toRequest(fleet, member, server);
         const askOverSsh = async (host: RemoteHost): Promise<string> => {

@@ -95,7 +95,9 @@ function undoRemoval(nodes: readonly TrialHost[], backups: readonly Backup[], be
         const script = `! tar -tzf ${archive} ${member} >/dev/null 2>&1 || tar -xzf ${archive} -C / ${member} 2>&1`;
         await node.shell(script, READ_MS);
       }
-      await editSharedConf(nodes, (current) => (deviceOf(current) === null ? restoreDeviceSection(current, before) : current));
+      await editSharedConf(nodes, (current) =>
+        deviceOf(current) === null ? restoreDeviceSection(current, before) : current,
+      );
       await startClients(nodes);
       await waitForVote(nodes);
     },
@@ -109,7 +111,12 @@ export function removalSteps(cluster: QDeviceNodes, before: string): HostStep[] 
     backupStep(node, 'qdevice-removal', ['/etc/corosync/corosync.conf', '/etc/corosync/qdevice']),
   );
   const command = 'pvecm qdevice remove';
-  const remove = commandStep(runner, { id: 'qdevice-remove', title: 'Remove the QDevice', command, timeoutMs: PVECM_MS });
+  const remove = commandStep(runner, {
+    id: 'qdevice-remove',
+    title: 'Remove the QDevice',
+    command,
+    timeoutMs: PVECM_MS,
+  });
   return [
     ...backups,
     {

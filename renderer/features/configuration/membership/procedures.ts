@@ -76,7 +76,11 @@ export const useProcedures = defineStore('conf-procedures', () => {
         ? `The QDevice will use the ${algorithm} algorithm, as set in your draft. Your other settings remain in the draft and can be applied afterward.`
         : `The setup uses ${algorithm}. Your choice of ${typed?.algorithm} and your other settings remain in the draft and can be applied afterward.`;
     keepDraft();
-    dialogs.open({ kind: 'add-qdevice', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, port: typed.port, note } }) });
+    dialogs.open({
+      kind: 'add-qdevice',
+      clusterId: cluster.id,
+      ...(typed && { typed: { host: typed.host, port: typed.port, note } }),
+    });
   }
 
   function changeAddresses(cluster: ClusterView, subject: AddressSubject): void {

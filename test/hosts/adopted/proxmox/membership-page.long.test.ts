@@ -142,9 +142,7 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     await at('qdevice-dialog').getByText('Checking the cluster').waitFor({ state: 'detached' });
     assert.equal(await at('plan-steps').count(), 1, await at('qdevice-dialog').innerText());
     await at('plan-steps').getByRole('button').click();
-    await at('qdevice-dialog')
-      .getByText('corosync-qnetd-certutil -s')
-      .waitFor();
+    await at('qdevice-dialog').getByText('corosync-qnetd-certutil -s').waitFor();
     await inAllLooks(view, 'pvecm-qdevice');
     await start(at('qdevice-confirm'), 'add-qdevice');
     await assertVotes(3);

@@ -82,7 +82,10 @@ describe('a new Proxmox VE cluster and its QDevice', { skip: whyNoHosts() }, () 
     const paths = await Promise.all(tools.map(([name, tool]) => on.run(name, `readlink -f "$(command -v ${tool})"`)));
     // Each host has its own mounts, so this hides the program only there.
     for (const [index, [name]] of tools.entries()) await on.run(name, `mount --bind /dev/null ${paths[index]}`);
-    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
+    const { error } = await on.finish(
+      on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }),
+      'failed',
+    );
     for (const [index, [name]] of tools.entries()) await on.run(name, `umount ${paths[index]}`);
     assert.equal(
       error,
@@ -93,7 +96,10 @@ describe('a new Proxmox VE cluster and its QDevice', { skip: whyNoHosts() }, () 
   test('undoes a QDevice setup that fails on one node', async () => {
     await on.run('hp2', 'touch /run/fail-corosync-qdevice-start');
     const trust = await on.run('qnetd', 'cat /root/.ssh/authorized_keys');
-    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
+    const { error } = await on.finish(
+      on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }),
+      'failed',
+    );
     assert.match(error ?? '', /^hp2: .*corosync-qdevice.* The cluster is as healthy as before\.$/s);
     assert.doesNotMatch(error ?? '', /rollback step/);
     await on.assertNoQDevice(['hp1', 'hp2']);

@@ -52,7 +52,10 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     );
     const plan = await on.planQDevice();
     assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
-    const { error } = await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }), 'failed');
+    const { error } = await on.finish(
+      on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }),
+      'failed',
+    );
     assert.match(error ?? '', /^Confirm this first: Add the QDevice although the node count is odd/);
     await on.finish(on.app.api.addQDevice(on.cluster.id, { hostId: on.hostOf('qnetd').id }, agreeTo(plan)), 'done');
     await assertQDevice(NODES, 'lms', 5);
@@ -95,10 +98,7 @@ describe('the separation of Proxmox VE nodes', { skip: whyNoHosts() }, () => {
     const describeServer = 'pidof corosync-qnetd; sha256sum /etc/corosync/qnetd/nssdb/qnetd-cacert.crt';
     const server = await on.run('qnetd', describeServer);
     const plan = await on.app.api.planSeparation(on.cluster.id, on.nodeIdOf('hp3'));
-    assert.deepEqual(listCommands(plan), [
-      'pvecm qdevice remove',
-      'pvecm delnode hp3',
-    ]);
+    assert.deepEqual(listCommands(plan), ['pvecm qdevice remove', 'pvecm delnode hp3']);
     assert.match(plan.confirmations[0]?.text ?? '', /shares images with the cluster/);
     assert.match(plan.losses.join('\n'), /hp3 keeps guest 300, .*\n.*the cluster's guest 100 /);
 

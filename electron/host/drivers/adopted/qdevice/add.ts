@@ -89,7 +89,13 @@ async function planSigning(survey: Survey, holder: TrialHost, { entry, ssh }: Re
   };
 }
 
-async function planImport(fleet: Fleet, survey: Survey, first: TrialHost, address: string, text: string): Promise<Source> {
+async function planImport(
+  fleet: Fleet,
+  survey: Survey,
+  first: TrialHost,
+  address: string,
+  text: string,
+): Promise<Source> {
   const check = { id: 'qdevice-answer', title: 'Certificate' };
   if (text.trim() === '') {
     const keeper = deviceOf(survey.present) === null ? await findKeeper(listMembers(survey), address) : undefined;
@@ -102,7 +108,11 @@ async function planImport(fleet: Fleet, survey: Survey, first: TrialHost, addres
   if (!found.ok) return { holder: first, install: [], checks: failOn(check.id, check.title, [found.error]) };
   const holder = survey.nodes.find(({ link }) => link === found.value.member)?.host ?? first;
   const detail = `It is signed for ${survey.status.clusterName}, and matches the key on ${holder.name}.`;
-  return { holder, install: [importStep(holder, () => found.value.answer)], checks: [{ ...check, state: 'pass', detail }] };
+  return {
+    holder,
+    install: [importStep(holder, () => found.value.answer)],
+    checks: [{ ...check, state: 'pass', detail }],
+  };
 }
 
 export const planAddition =
@@ -124,7 +134,9 @@ export const planAddition =
         whyNotChanged(survey),
         offline.length > 0 &&
           `${listed(offline)} ${isOrAre(offline)} offline, but every node needs the certificates. ${SEE_HEALTH}`,
-        offline.length === 0 && unlisted.length > 0 && 'Add every node as a host first: each one needs the certificates.',
+        offline.length === 0 &&
+          unlisted.length > 0 &&
+          'Add every node as a host first: each one needs the certificates.',
       ]),
       ...failOn('qdevice-host', 'QDevice server', [
         device !== null &&

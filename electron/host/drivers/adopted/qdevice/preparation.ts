@@ -71,7 +71,10 @@ export async function prepareNodes(
     Promise.all(nodes.map((node) => planInstallation(node, [CLIENT_PACKAGE, OPENSSL_PACKAGE]))),
     probePort(nodes, server),
   ]);
-  return mergePreparations([{ checks: [checkQnetdPort(server, probes, isRunning)] }, mergeInstallations(installations)]);
+  return mergePreparations([
+    { checks: [checkQnetdPort(server, probes, isRunning)] },
+    mergeInstallations(installations),
+  ]);
 }
 
 export const portStep = (nodes: readonly TrialHost[], server: QnetdAddress): HostStep => ({
@@ -107,10 +110,7 @@ function qnetdSteps(server: TrialHost, { hasSystemd, isEnabled, isRunning }: Qne
     title: 'Enable corosync-qnetd at boot',
     command: control('enable'),
   });
-  return [
-    ...(isRunning ? [] : [start]),
-    ...(hasSystemd && !isEnabled ? [enable] : []),
-  ];
+  return [...(isRunning ? [] : [start]), ...(hasSystemd && !isEnabled ? [enable] : [])];
 }
 
 /** `sign` creates a missing CA, without which the daemon does not start. */

@@ -64,7 +64,11 @@ export const describeFailures = (failures: readonly ProbeResult[]): string =>
   listed(failures.map(({ node, result }) => `${node} (${withoutFullStop(result)})`));
 
 /** Before corosync-qnetd runs, a refused connection shows that the packets get through. */
-export function checkQnetdPort({ host, port }: QnetdAddress, probes: readonly ProbeResult[], isRunning: boolean): Check {
+export function checkQnetdPort(
+  { host, port }: QnetdAddress,
+  probes: readonly ProbeResult[],
+  isRunning: boolean,
+): Check {
   const failures = probes.filter(({ result }) => result !== 'open' && (isRunning || result !== 'refused'));
   const check = { id: 'qnetd-port', title: `TCP port ${port}` };
   if (failures.length > 0) {

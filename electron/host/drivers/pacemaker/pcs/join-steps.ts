@@ -83,7 +83,11 @@ function predictConf({ survey }: JoinGuards, added: readonly JoiningHost[]): str
 }
 
 /** `added`: the hosts that have joined by then, with this one. */
-function copyFiles({ guards, members: [leader] }: Join, { host, name }: JoiningHost, added: readonly JoiningHost[]): HostStep[] {
+function copyFiles(
+  { guards, members: [leader] }: Join,
+  { host, name }: JoiningHost,
+  added: readonly JoiningHost[],
+): HostStep[] {
   const more = [...SYNCED_FILES, ...(guards.usesSbd ? SBD_FILES : [])];
   const conf = model(parse(guards.survey.present));
   // pcs writes the name of each node into its own file.
@@ -96,7 +100,11 @@ function copyFiles({ guards, members: [leader] }: Join, { host, name }: JoiningH
 }
 
 /** `earlier`: the hosts that this procedure has added before. */
-function addNode({ canPcsAdd, flags, guards, members }: Join, joining: JoiningHost, earlier: readonly JoiningHost[]): HostStep {
+function addNode(
+  { canPcsAdd, flags, guards, members }: Join,
+  joining: JoiningHost,
+  earlier: readonly JoiningHost[],
+): HostStep {
   const [leader] = members;
   const { host, name, node } = joining;
   const { devices, watchdog } = leader.facts.sbd;
@@ -161,6 +169,9 @@ function startCorosync({ guards: { startTimeoutMs, survey } }: Join, { host, nam
     // A host that is cut off would compete with the members for the vote, so its client starts only now.
     ...(deviceOf(survey.present) === null
       ? []
-      : [start('corosync-qdevice', 'Start the QDevice client'), { ...voteStep([host]), id: `vote-${name}`, commits: false }]),
+      : [
+          start('corosync-qdevice', 'Start the QDevice client'),
+          { ...voteStep([host]), id: `vote-${name}`, commits: false },
+        ]),
   ];
 }

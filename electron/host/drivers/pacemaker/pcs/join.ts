@@ -51,10 +51,7 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
     ...fenceAgents.requirements,
   ];
   const installation = mergeInstallations(
-    await Promise.all([
-      planPackages(members, [PCS_PACKAGE]),
-      planPackages(joining, requirements),
-    ]),
+    await Promise.all([planPackages(members, [PCS_PACKAGE]), planPackages(joining, requirements)]),
   );
   const trust = planTrust({ members, joining });
   const skipped = skipOffline(survey.present, listUnreachable(survey));
@@ -79,7 +76,12 @@ export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
       ],
       confirmations: [...installation.confirmations, ...skipped.confirmations],
       passwords: trust.passwords,
-      losses: [...guards.losses, ...(canPcsAdd ? describeRewrite(survey.present) : []), ...skipped.losses, ...trust.losses],
+      losses: [
+        ...guards.losses,
+        ...(canPcsAdd ? describeRewrite(survey.present) : []),
+        ...skipped.losses,
+        ...trust.losses,
+      ],
       tolerance: guards.tolerance,
       health: guards.health,
       steps: [...installation.steps, ...steps],
