@@ -35,7 +35,7 @@ const floors = [
 /** The folders of the desktop's back end. Each may import those after it. */
 const hostFloors = [
   'calls',
-  'drill',
+  'build|drill',
   'drivers',
   'network|incidents|task-log|guests|rolling',
   'fleet',

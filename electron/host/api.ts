@@ -3,6 +3,7 @@
  * both. The back end holds all state and pushes complete snapshots. Types only. Each feature has its types and calls in api/.
  */
 import type { EventEntry, Task, TaskQuery } from '../../agent/rpc/api.ts';
+import type { BuildCalls } from './api/build.ts';
 import type { CaptureCalls, CaptureView } from './api/captures.ts';
 import type { MonitoringKeyCalls } from './api/monitoring-keys.ts';
 import type { ClusterView, LeftoverCalls } from './api/clusters.ts';
@@ -28,6 +29,7 @@ import type { ShutdownCalls, ShutdownView } from './api/shutdown.ts';
 import type { TopologyCalls } from './api/topology.ts';
 import type { UpdateCalls } from './api/updates.ts';
 
+export type * from './api/build.ts';
 export type * from './api/capabilities.ts';
 export type * from './api/captures.ts';
 export type * from './api/clusters.ts';
@@ -133,6 +135,7 @@ export interface HostEvent extends EventEntry {
 export interface BackendApi
   extends
     BridgeCalls,
+    BuildCalls,
     CaptureCalls,
     MonitoringKeyCalls,
     CommandCalls,

@@ -321,7 +321,7 @@ export class Operations {
     if (work.busy !== null || (!isUrgent && performance.now() < work.dueMs)) return void (await work.busy);
     const advance = async (): Promise<void> => {
       if (state === 'running' && follower?.resumesSteps !== true) {
-        const error = 'The app exited before the operation finished.';
+        const error = `The app exited before the operation finished. ${KINDS[record.kind].afterExit ?? ''}`.trim();
         await this.end(id, { state: 'failed', error, ...(follower === undefined && { outcome: 'failed' }) });
         return;
       }

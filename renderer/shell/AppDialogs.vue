@@ -9,7 +9,6 @@ import ImportHostsDialog from '../features/hosts/ImportHostsDialog.vue';
 import OtherNodesDialog from '../features/hosts/OtherNodesDialog.vue';
 import RemoveHostDialog from '../features/hosts/RemoveHostDialog.vue';
 import UninstallAgentDialog from '../features/hosts/UninstallAgentDialog.vue';
-import CreateDialog from '../features/join/CreateDialog.vue';
 import MonitoringKeyDialog from '../features/monitoring-key/MonitoringKeyDialog.vue';
 import MarkDialog from '../features/color-and-read-only/MarkDialog.vue';
 import MayStopDialog from '../features/may-stop/MayStopDialog.vue';
@@ -32,6 +31,7 @@ import SetUpQDeviceDialog from '../features/qdevice/SetUpQDeviceDialog.vue';
 import RemoveQDeviceDialog from '../features/qdevice/RemoveQDeviceDialog.vue';
 import { useDialogs } from '../shared/stores/dialogs.ts';
 
+const BuildDialog = defineAsyncComponent(() => import('../features/configuration/build/BuildDialog.vue'));
 const RepairDialog = defineAsyncComponent(() => import('../features/repair/RepairDialog.vue'));
 
 const dialogs = useDialogs();
@@ -187,9 +187,9 @@ const dialogs = useDialogs();
       :ask="dialogs.current.ask"
       @close="dialogs.close()"
     />
-    <CreateDialog
-      v-else-if="dialogs.current.kind === 'create'"
-      :host-id="dialogs.current.hostId"
+    <BuildDialog
+      v-else-if="dialogs.current.kind === 'build'"
+      :document-id="dialogs.current.documentId"
       @close="dialogs.close()"
     />
     <ReportDialog

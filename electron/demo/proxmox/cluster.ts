@@ -129,7 +129,7 @@ export class SimulatedCluster {
   }
 
   #hasManager(): boolean {
-    return this.partitions.some(({ isQuorate }) => isQuorate);
+    return this.partitions.some(({ isQuorate, members }) => isQuorate && members[0]?.hasGuests === true);
   }
 
   #formMemberships(): void {
@@ -172,7 +172,7 @@ export class SimulatedCluster {
       const host = this.server(guest.node);
       const mustMove = this.isQuorate(host) ? host.isInMaintenance : this.nowMs - host.lastQuorateMs >= 2 * FENCE_MS;
       const [target] = this.servers
-        .filter((server) => this.isQuorate(server) && !server.isInMaintenance)
+        .filter((server) => server.hasGuests && this.isQuorate(server) && !server.isInMaintenance)
         .sort((a, b) => countGuests(a) - countGuests(b));
       if (guest.isHa && mustMove && !this.isDisarmed && target !== undefined) guest.node = target.name;
       const isHeld = guest.isStopped || (guest.isHa && this.isDisarmed) || this.shutdown?.isOpen === true;

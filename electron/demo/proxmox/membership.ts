@@ -13,6 +13,8 @@ export const listNodes = (conf: string | null) => (conf === null ? [] : modelOf(
 export const findEntry = (conf: string | null, server: Server) =>
   listNodes(conf).find(({ name }) => name === server.name);
 
+export const clusterNameOf = ({ sharedConf }: Server): string => modelOf(sharedConf ?? '').totem.clusterName ?? '';
+
 export const nodeIdOf = (server: Server): number => findEntry(server.runningConf, server)?.nodeId ?? 0;
 
 /** Two nodes can talk only if this is equal. */

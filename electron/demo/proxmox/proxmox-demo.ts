@@ -1,4 +1,4 @@
-/** The Proxmox VE demo: a lab of four modeled servers in this process. It uses no file, port or program of this computer. */
+/** The Proxmox VE demo: a lab of five modeled servers in this process. It uses no file, port or program of this computer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Answer } from '../../../agent/core/tool-output/sections.ts';
 import type { Executed } from '../../host/ssh/connection.ts';

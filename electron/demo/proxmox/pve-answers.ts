@@ -2,17 +2,15 @@
 import { hash } from 'node:crypto';
 import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { listNodes } from './membership.ts';
-import { CLUSTER_NAME, SHARED_STORAGE, type Guest, type Server } from './servers.ts';
+import { clusterNameOf, listNodes } from './membership.ts';
+import { SHARED_STORAGE, type Guest, type Server } from './servers.ts';
 
 const MB = 2 ** 20;
 const SERVER_MEMORY_MB = 128 * 1024;
 const toSeconds = (ms: number): number => Math.floor(ms / 1000);
 const typeOf = ({ sid }: Guest): string => (sid.startsWith('vm') ? 'qemu' : 'lxc');
 
-/** A standalone host has none of the cluster's guests. */
-const listGuests = ({ guests }: SimulatedCluster, { sharedConf }: Server): readonly Guest[] =>
-  sharedConf === null ? [] : guests;
+const listGuests = ({ guests }: SimulatedCluster, { hasGuests }: Server): readonly Guest[] => (hasGuests ? guests : []);
 
 const listServers = (cluster: SimulatedCluster, { sharedConf }: Server): Server[] =>
   cluster.servers.filter((server) => listNodes(sharedConf).some(({ name }) => name === server.name));
@@ -31,7 +29,7 @@ function formatMembers(cluster: SimulatedCluster, server: Server): string {
     return [name, { id: nodeId, online: Number(member !== undefined), ip: member?.addresses[1] }];
   });
   const summary = {
-    name: CLUSTER_NAME,
+    name: clusterNameOf(server),
     version: versionOf(server.sharedConf ?? ''),
     nodes: nodes.length,
     quorate: Number(cluster.isQuorate(server)),
@@ -41,7 +39,7 @@ function formatMembers(cluster: SimulatedCluster, server: Server): string {
 }
 
 function formatManager(cluster: SimulatedCluster, server: Server): string {
-  if (server.sharedConf === null) return '';
+  if (!server.hasGuests) return '';
   const services = cluster.guests
     .filter(({ isHa }) => isHa)
     .map(
@@ -123,7 +121,7 @@ export const formatHaStatus = (cluster: SimulatedCluster, server: Server): strin
       node: node.name,
       status: `${node.name} (${modeOf(cluster, node)} mode)`,
     })),
-    ...cluster.guests.flatMap((guest) =>
+    ...listGuests(cluster, server).flatMap((guest) =>
       guest.isHa ? { type: 'service', sid: guest.sid, node: guest.node, crm_state: cluster.haStateOf(guest) } : [],
     ),
   ]);

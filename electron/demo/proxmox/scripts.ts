@@ -14,10 +14,10 @@ import type { Executed } from '../../host/ssh/connection.ts';
 import { changesNothing } from '../../host/task-log/only-reads.ts';
 import { prepareAnswers } from './answers.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { nodeIdOf } from './membership.ts';
+import { clusterNameOf, nodeIdOf } from './membership.ts';
 import { formatAddressFacts } from './network.ts';
 import { formatHaStatus, formatResources, listFiles } from './pve-answers.ts';
-import { CLUSTER_NAME, type Server } from './servers.ts';
+import type { Server } from './servers.ts';
 import { SimulatedShutdown } from './shutdown.ts';
 
 export const NOT_SIMULATED = 'The Proxmox VE demo does not simulate this.';
@@ -50,7 +50,7 @@ function answerQuestions({ cluster, script, server }: Call, mark = ''): string {
 function probe(call: Call): string {
   const { cluster, server } = call;
   const ids = listMembers(call).join(' ');
-  return `ring ${cluster.isQuorate(server) ? 'yes' : 'no'} ${ids}\ncluster ${CLUSTER_NAME}\ngroup ${ids}\nread 0\n`;
+  return `ring ${cluster.isQuorate(server) ? 'yes' : 'no'} ${ids}\ncluster ${clusterNameOf(server)}\ngroup ${ids}\nread 0\n`;
 }
 
 const READS: readonly Rule[] = [
@@ -170,7 +170,7 @@ function join({ cluster, script, server }: Call, address = '', nodeId = ''): Exe
   if (!added.ok) return fail(added.error);
   const text = setConfigVersion(added.value, (versionOf(present) ?? 0) + 1);
   for (const node of [...(cluster.partitionOf(member)?.members ?? []), server])
-    Object.assign(node, { key: member.key, diskConf: text, sharedConf: text, runningConf: text });
+    Object.assign(node, { hasGuests: member.hasGuests, key: member.key, diskConf: text, sharedConf: text, runningConf: text });
   return `successfully added node '${server.name}' to cluster.`;
 }
 

@@ -40,6 +40,8 @@ export interface Server {
     readonly untilMs: number;
     isActive: boolean;
   } | null;
+  /** It is in the cluster with the guests and HA, and not in one that the user has built. */
+  hasGuests: boolean;
   key: string | null;
   /** /etc/corosync/corosync.conf, this node's copy of /etc/pve/corosync.conf, and the file that its Corosync runs. */
   diskConf: string | null;
@@ -78,7 +80,7 @@ const MEMBER_COUNT = 3;
 const UPTIME_MS = 9 * 24 * 3600_000;
 
 export function createServers(nowMs: number): Server[] {
-  const machines = MACHINES.slice(0, MEMBER_COUNT + 1).map(({ addresses, id }) => ({
+  const machines = MACHINES.map(({ addresses, id }) => ({
     name: `pve${id}`,
     nodeId: id,
     votes: 1,
@@ -103,6 +105,7 @@ export function createServers(nowMs: number): Server[] {
       isIsolated: false,
       cutLinks: [],
       block: null,
+      hasGuests: own !== null,
       key: own && 'the key of the cluster',
       diskConf: own,
       sharedConf: own,

@@ -1,10 +1,9 @@
-/** Types for the procedures that change the membership of a cluster: creation, join, removal, QDevice, standby and separation. */
+/** Types for the procedures that change the membership of a cluster: join, removal, QDevice, standby and separation. */
 import type { NodeAddress } from '../../../agent/core/changes/addresses/node-network.ts';
 import type { AddressChangeRequest } from '../../../agent/core/changes/addresses/plan-moves.ts';
 import type { DependentAnswer } from '../../../agent/core/changes/dependents/change.ts';
 import type {
   Check,
-  CreateRequest,
   LinkAddress,
   LivePlan,
   PlainChange,
@@ -132,8 +131,6 @@ export interface JoinPreflight {
 }
 
 export interface MembershipCalls extends AddressCalls {
-  /** Plans a new cluster on a Proxmox VE host. Null for a host that gets our agent. Changes nothing. */
-  planCreation(hostId: string, request: CreateRequest): Promise<ProcedurePlan | null>;
   /** Null for a cluster with our agent. Changes nothing. */
   planQDeviceRemoval(clusterId: string): Promise<ProcedurePlan | null>;
   /** Plans "Separate a Node Without Reinstalling" of pvecm(1). Changes nothing. */
@@ -157,7 +154,6 @@ export interface MembershipCalls extends AddressCalls {
   addQDevice(clusterId: string, server: QDeviceServer, answers?: PlanAnswers): Promise<{ operation: string }>;
   removeQDevice(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
 
-  createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
   preflightJoin(clusterId: string, hostIds: readonly string[], addresses?: JoinAddresses): Promise<JoinPreflight>;
   join(
     clusterId: string,

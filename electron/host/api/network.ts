@@ -1,7 +1,6 @@
 /** Types for network tests, and for the history of the links. */
 import type { Cell } from '../../../agent/core/health/network/facts.ts';
 import type { NetworkFinding } from '../../../agent/core/health/network/rules.ts';
-import type { Check } from '../../../agent/rpc/api.ts';
 import type { LinkHistory, LinkHistoryQuery } from './health.ts';
 
 /** The result of a network test for one direction between two hosts on one link. */
@@ -40,8 +39,6 @@ export interface NetworkTestRequest {
 }
 
 export interface NetworkCalls {
-  /** Runs a one-second network test between this host and all standalone hosts. Returns no checks if there are no others. */
-  checkNetwork(hostId: string): Promise<Check[]>;
   testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;
   /** Round trip, loss and retransmits over time. */
   linkHistory(clusterId: string, query: LinkHistoryQuery): Promise<LinkHistory>;

@@ -1,4 +1,5 @@
 /** Every call of the page. The compiler refuses a call of api.ts that no feature has. */
+import { buildCalls } from './build.ts';
 import type { Calls } from './call.ts';
 import { captureCalls } from './captures.ts';
 import { commandCalls } from './commands.ts';
@@ -28,6 +29,7 @@ import { updateCalls } from './updates.ts';
 export const calls: Calls = {
   ...stateCalls,
   ...hostCalls,
+  ...buildCalls,
   ...membershipCalls,
   ...bridgeCalls,
   ...confCalls,

@@ -1,16 +1,15 @@
-/** The calls that create and dissolve clusters, add and remove members and QDevices, and put a node in standby. */
+/** The calls that dissolve clusters, add and remove members and QDevices, and put a node in standby. */
 import * as z from 'zod';
 import type { QDeviceServer } from '../api.ts';
 import { standAlone } from '../drivers/agent/single-host.ts';
-import { requireFeature } from '../drivers/capabilities.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
-import type { DriverContext, Features, Method } from '../drivers/driver.ts';
+import type { Method } from '../drivers/driver.ts';
 import { listServerHosts, requestQDevice } from '../drivers/qdevice-request.ts';
 import { withWork } from '../drivers/stop-work.ts';
-import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import { byDriver, byFeature, gated, needingAllNodes, starts, type Calls } from './call.ts';
-import { address, clusterName, engine, id, link, nodeId, priority, TOO_MANY_NODES } from './schemas.ts';
+import { address, id, link, nodeId, TOO_MANY_NODES } from './schemas.ts';
 
 const hostIds = z.array(id).min(1).max(400);
 
@@ -33,25 +32,6 @@ export const answers = z
   .optional();
 
 const joinAddresses = z.record(id, z.array(z.object({ link, address })).max(8)).optional();
-
-const newLink = z.object({
-  link,
-  address,
-  priority,
-});
-
-const createRequest = z.object({
-  clusterName,
-  engine,
-  links: z.array(newLink).max(8, 'The link number must be between 0 and 7.'),
-  linkMode: z.union([z.null(), z.enum(['passive', 'active'])]),
-  nodeId: z.union([z.null(), z.number().int().min(1, 'A node ID must be at least 1.').max(0xffffffff)]),
-  votes: z
-    .number()
-    .int('Votes must be a whole number.')
-    .min(0, 'Votes cannot be negative.')
-    .max(255, 'A node can have at most 255 votes.'),
-});
 
 const PORT_RANGE = 'The port must be a whole number between 1 and 65535.';
 const deviceSettings = {
@@ -81,20 +61,7 @@ const unmixed =
     return method(context, clusterId, ...args);
   };
 
-const creationOn = ({ fleet }: DriverContext, hostId: string): Features['creation'] =>
-  requireFeature(driverOfHost(fleet, hostId), 'creation', () => fleet.host(hostId).entry.name);
-
 export const membershipCalls = {
-  createCluster: {
-    input: z.tuple([id, createRequest]),
-    permission: 'create-cluster',
-    run: starts((context, hostId, ...args) => creationOn(context, hostId).createCluster(context, hostId, ...args)),
-  },
-  planCreation: {
-    input: z.tuple([id, createRequest]),
-    permission: 'always',
-    run: (context, hostId, ...args) => creationOn(context, hostId).planCreation(context, hostId, ...args),
-  },
   preflightJoin: {
     input: z.tuple([id, hostIds, joinAddresses]),
     permission: 'always',

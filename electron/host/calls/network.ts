@@ -2,18 +2,12 @@
 import * as z from 'zod';
 import { MAX_POINTS } from '../../../agent/core/health/link-history/series.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
-import { checkNetworkBeforeCreate } from '../network/before-changes.ts';
 import { byFeature, gated, starts, type Calls } from './call.ts';
 import { id, presentName } from './schemas.ts';
 
 const numberOrAll = z.union([z.null(), z.number().int().min(0)]);
 
 export const networkCalls = {
-  checkNetwork: {
-    input: z.tuple([id]),
-    permission: 'always',
-    run: ({ fleet }, hostId) => checkNetworkBeforeCreate(fleet, hostId),
-  },
   linkHistory: {
     input: z.tuple([
       id,

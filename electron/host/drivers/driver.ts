@@ -13,6 +13,8 @@ import type {
   DriverTraits,
   FileHistory,
   GuestView,
+  JoinAddresses,
+  PlanAnswers,
   StopDetails,
   TerminalSize,
 } from '../api.ts';
@@ -26,6 +28,7 @@ import type { RollingEdge } from '../rolling/app-led.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
 import type { Terminal } from '../ssh/terminal.ts';
 import type { AdoptedHistory } from '../task-log/adopted-history.ts';
+import type { Creation, Design } from './creation.ts';
 
 export interface DriverContext {
   readonly fleet: Fleet;
@@ -53,6 +56,8 @@ type ArgsOf<Name extends keyof BackendApi> =
 export type Answers<Name extends keyof BackendApi> = Method<ArgsOf<Name>, ReturnType<BackendApi[Name]>>;
 /** Starts the operation of that call, and returns its id. */
 export type Starts<Name extends keyof BackendApi> = Method<ArgsOf<Name>, string | Promise<string>>;
+
+export type JoinNodeIds = Readonly<Record<string, number>>;
 
 export interface StandbyNode {
   readonly name: string;
@@ -99,14 +104,15 @@ interface DriverCore {
 
 /** A driver has a feature with all its methods, or omits it. Each is a row of `procedures.ts`, which gives the reason for an omission. */
 export interface Features {
-  /** Its methods get the id of a standalone host in place of a cluster's. */
-  readonly creation: {
-    readonly planCreation: Answers<'planCreation'>;
-    readonly createCluster: Starts<'createCluster'>;
-  };
+  /** Plans the first steps of a build, before there is a cluster. Changes nothing. */
+  readonly creation: (context: DriverContext, design: Design) => Promise<Creation>;
   readonly join: {
     readonly preflightJoin: Answers<'preflightJoin'>;
-    readonly join: Starts<'join'>;
+    /** `nodeIds`: by host ID. Without one, the join chooses it. */
+    readonly join: Method<
+      [hostIds: readonly string[], answers?: PlanAnswers, addresses?: JoinAddresses, nodeIds?: JoinNodeIds],
+      string | Promise<string>
+    >;
     readonly takesOneHost?: true;
   };
   readonly removal: { readonly planRemoval: Answers<'planRemoval'>; readonly removeNodes: Starts<'removeNodes'> };

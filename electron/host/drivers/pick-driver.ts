@@ -1,4 +1,5 @@
 /** The one place that asks what kind a cluster is. */
+import type { ConfTarget } from '../../../agent/core/conf/new-file.ts';
 import type { ClusterState, ClusterType } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { corosyncAloneDriver, crmDriver, pacemakerDriver, pcsDriver } from './pacemaker/driver.ts';
@@ -33,9 +34,12 @@ export function driverOf({ adopted, simulated }: Pick<ClusterState, 'adopted' | 
   }
 }
 
-/** The driver that creates a cluster on a standalone host. Every host but one of Proxmox VE gets our agent for that. */
-export const driverOfHost = (fleet: Fleet, hostId: string): ClusterDriver =>
-  fleet.host(hostId).filesOverSsh ? DRIVERS.proxmox : DRIVERS.agent;
+/** The driver that creates a cluster of this type. */
+export function driverOfTarget(target: ConfTarget, isSimulated: boolean): ClusterDriver {
+  if (target === 'pacemaker') return DRIVERS.pcs;
+  if (target === 'agent') return isSimulated ? DRIVERS.demo : DRIVERS.agent;
+  return isSimulated ? simulatedProxmoxDriver : DRIVERS.proxmox;
+}
 
 /** Throws an Error for the user when the host cannot be reached. */
 export function filesOn(fleet: Fleet, hostId: string): HostFiles {

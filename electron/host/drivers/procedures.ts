@@ -31,13 +31,9 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   editConf: { title: 'Edit corosync.conf with automatic rollback' },
   networkTest: { title: 'Test the network' },
   creation: {
-    title: 'Create a cluster',
-    reason: 'The app can create clusters only on Proxmox VE or with the Ringmaster agent.',
-    commands: {
-      proxmox: 'pvecm create NAME',
-      pcs: 'pcs cluster setup NAME NODE…',
-      crm: 'crm cluster init',
-    },
+    title: 'Build a cluster',
+    reason: 'The app builds clusters only with pvecm, pcs or the Ringmaster agent.',
+    commands: { crm: 'crm cluster init' },
   },
   join: { title: 'Join hosts' },
   removal: { title: 'Remove nodes' },

@@ -1,14 +1,13 @@
-/** The short network tests before a cluster is created and before a host joins one. */
+/** The short network test before a host joins a cluster with our agent. */
 import { randomBytes } from 'node:crypto';
 import { networkChecks, notTested, testedBeforeChange } from '../../../agent/core/probe/checks.ts';
 import { enginePorts } from '../../../agent/core/probe/plan.ts';
 import type { NetworkFinding } from '../../../agent/core/health/network/rules.ts';
 import type { LinkAddress } from '../../../agent/rpc/api.ts';
 import type { Check, HostView } from '../api.ts';
-import { isOfDemo } from '../fleet/demo-runs.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { measure } from './measure.ts';
-import { clusterParticipants, freeParticipants, type Participant } from './participants.ts';
+import { clusterParticipants, type Participant } from './participants.ts';
 
 /** Less than a second of packets, in both directions and to the ports of the engine. */
 const COURSE = { packets: 250, intervalMs: 2, soakS: 0, multicast: false };
@@ -41,14 +40,6 @@ export const checkNetworkBeforeJoin = (
       });
     },
   );
-
-/** Between the first node of a cluster and the free hosts that may join it later. Without one there is nothing to check. */
-export async function checkNetworkBeforeCreate(fleet: Fleet, hostId: string): Promise<Check[]> {
-  const free = fleet.hosts().filter(({ clusterId, id }) => clusterId === null && isOfDemo(id) === isOfDemo(hostId));
-  const participants = freeParticipants(free, enginePorts(null)).filter(({ whyNot }) => whyNot === null);
-  if (participants.length < 2 || !participants.some((one) => one.hostId === hostId)) return [];
-  return shortTest(fleet, [hostId], new AbortController().signal, () => participants);
-}
 
 /** Tests the paths from and to these hosts. Never rejects: a path that cannot be tested is a warning. */
 async function shortTest(

@@ -13,12 +13,16 @@ interface KindRules {
   readonly checksWorkloads?: 'end' | 'trial' | 'restores';
   /** It may start beside an operation that admits a repair. */
   readonly isEmergency?: true;
+  /** The next step after an exit of the app has interrupted it. */
+  readonly afterExit?: string;
 }
+
+export const HOW_TO_CONTINUE = 'To continue, open the same file and click "Build cluster…" again.';
 
 const CHANGES_MEMBERS = { effects: ['files', 'membership', 'ha'], checksWorkloads: 'end' } as const;
 
 export const KINDS: Readonly<Record<OperationKind, KindRules>> = {
-  create: { effects: ALL_EFFECTS },
+  create: { effects: ALL_EFFECTS, afterExit: HOW_TO_CONTINUE },
   'stand-alone': { effects: ALL_EFFECTS },
   dissolve: { effects: ALL_EFFECTS },
   'move-engine': { effects: ALL_EFFECTS, checksWorkloads: 'end' },

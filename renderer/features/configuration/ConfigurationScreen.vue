@@ -1,7 +1,8 @@
 <script setup lang="ts">
-import { computed } from 'vue';
-import { route } from '../../shared/routing/route.ts';
+import { computed, watch } from 'vue';
+import { goTo, route } from '../../shared/routing/route.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
+import { useBuilding } from './build/building.ts';
 import ClusterConf from './ClusterConf.vue';
 import DocumentTabs from './document/DocumentTabs.vue';
 import { LOCAL_FILE, useLocalConf } from './local-file.ts';
@@ -19,6 +20,16 @@ const wantsFile = computed<boolean>((last = false) =>
   route.value.screen === 'configuration' ? route.value.rest === LOCAL_FILE : last,
 );
 const documentId = computed(() => local.document?.id ?? '');
+
+watch(
+  () => route.value.query['build'],
+  (hostId) => {
+    if (hostId === undefined) return;
+    goTo({ screen: 'configuration', rest: LOCAL_FILE }, true);
+    void useBuilding().start(fleet.host(hostId)?.id ?? null);
+  },
+  { immediate: true },
+);
 </script>
 
 <template>

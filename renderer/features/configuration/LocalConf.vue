@@ -16,6 +16,9 @@ import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
 import SelectInput from '../../shared/ui/SelectInput.vue';
 import { keyCaps } from '../../shared/ui/shortcuts.ts';
 import { steady } from '../../shared/ui/steady.ts';
+import BuildButton from './build/BuildButton.vue';
+import { useBuilding } from './build/building.ts';
+import FitNotice from './build/FitNotice.vue';
 import ConfEditor from './ConfEditor.vue';
 import { useComparison } from './document/comparison.ts';
 import { canUndoDiscard, changedTextOf, isModified, textToSave } from './document/document-state.ts';
@@ -32,6 +35,7 @@ import OpenMenu from './OpenMenu.vue';
 const { documentId } = defineProps<{ documentId: string }>();
 const fleet = useFleet();
 const local = useLocalConf();
+const building = useBuilding();
 const document = computed(() => local.documents.find(({ id }) => id === documentId) ?? null);
 const send = (event: DocumentEvent): void => local.send(event, documentId);
 const saved = computed(() => document.value?.saved.text ?? '');
@@ -107,7 +111,8 @@ watch(
   (shown) => {
     if (!shown) return;
     local.wantsFocus = false;
-    shown.leaveComparison();
+    if (building.takeWishForDiagram()) void shown.show('diagram');
+    else shown.leaveComparison();
     shown.focus();
     // A dialog that has just closed gives the focus back to its opener in a timer.
     setTimeout(() => setTimeout(shown.focus));
@@ -128,13 +133,14 @@ watch(
         >Discard changes</Button
       >
       <Button
-        :variant="isUnsaved ? 'primary' : 'secondary'"
+        :variant="isUnsaved && !building.isPlaced(document) ? 'primary' : 'secondary'"
         :icon="Save"
         :title="keyCaps('Mod+S').join('+')"
         data-testid="save-file"
         @click="runFileCommand('save')"
         >Save</Button
       >
+      <BuildButton v-if="building.isOffered(document)" :document="document" />
     </template>
     <div class="stack-0 full-height">
       <EmptyState v-if="document === null" :icon="FileCog" title="Design or review a corosync.conf">
@@ -148,6 +154,7 @@ watch(
       </EmptyState>
       <template v-else>
         <FileNotices :document="document" @compare="editor?.show('compare')" />
+        <FitNotice v-if="building.hasDrops(document)" :document="document" class="banner" />
         <OldDialect v-if="dialect === 'corosync3'" v-model="text" engine="corosync" class="banner" />
         <ConfEditor
           ref="editor"

@@ -255,7 +255,7 @@ const nameOf = (writer: number | undefined): string | null =>
     </template>
     <EmptyState v-if="source === null" :icon="FolderTree" title="No files to show">
       <template v-if="fleet.cluster === null">
-        The nodes of a cluster share the files in /etc/pve. Create a cluster, or add a host that belongs to one.
+        The nodes of a cluster share the files in /etc/pve. Build a cluster, or add a host that belongs to one.
       </template>
       <template v-else-if="!fleet.cluster.capabilities.shareFiles">{{
         whyUnavailable(fleet.cluster, 'files')

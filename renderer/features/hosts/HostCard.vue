@@ -176,7 +176,7 @@ const otherVersion = computed(() => {
       <p>
         This host is managed by {{ host.foreign.owner }}, so the Ringmaster agent is never installed on it.
         <template v-if="host.filesOverSsh"
-          >Create a cluster on this host, or join the host to a Proxmox VE cluster.</template
+          >Build a cluster with this host, or join the host to a Proxmox VE cluster.</template
         >
       </p>
       <p class="muted">Detected: {{ host.foreign.found.join(', ') }}.</p>

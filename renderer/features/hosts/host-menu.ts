@@ -1,5 +1,5 @@
 /** The actions for a host: its menu on the Hosts page. */
-import { Download, Gauge, KeyRound, LogIn, Pencil, RefreshCw, Rotate3d, Trash2, Unplug } from '@lucide/vue';
+import { Download, Gauge, KeyRound, LogIn, Pencil, RefreshCw, Trash2, Unplug } from '@lucide/vue';
 import type { HostView } from '../../../electron/host/api.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
@@ -10,6 +10,7 @@ import { useFleet } from '../../shared/stores/fleet.ts';
 import { installAgent } from '../../shared/stores/install-agent.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
+import { buildEntry } from '../../shared/ui/build-entry.ts';
 import type { MenuEntry } from '../../shared/ui/Menu.vue';
 import { disabledBecause, opens } from '../../shared/ui/guarded-entry.ts';
 import { isAdopted } from '../../shared/words/cluster-words.ts';
@@ -39,17 +40,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
           },
         ]
       : [];
-  const createHere: MenuEntry[] = isFree
-    ? [
-        {
-          kind: 'item',
-          text: 'Create a cluster here…',
-          icon: Rotate3d,
-          ...opens({ kind: 'create', hostId: host.id }),
-        },
-        { kind: 'line' },
-      ]
-    : [];
+  const buildHere: MenuEntry[] = isFree ? [buildEntry(host.id), { kind: 'line' }] : [];
   const ofAgent: MenuEntry[] = [
     {
       kind: 'item',
@@ -94,7 +85,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
   return [
     ...ofNode,
     ...joinIt,
-    ...createHere,
+    ...buildHere,
     ...hostGuestsEntries(host),
     ...consoleEntries(host),
     { kind: 'item', text: 'Connect now', icon: RefreshCw, disabled: isConnected, run: () => void connectNow(host) },

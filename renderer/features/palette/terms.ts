@@ -48,7 +48,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^Join /, 'add node addnode'],
   [/^Remove .+ from (?!the list|HA)/, 'delnode delete node'],
   [/^Separate /, 'standalone leave detach node'],
-  [/^Create a cluster/, 'new'],
+  [/^Build a cluster/, 'new create setup pvecm pcs'],
   [/^Dissolve /, 'destroy delete cluster'],
   [/^Add a link/, 'redundant ring knet network rrp'],
   [/^Change (address|subnet)/, 'ip interface nic network gateway'],

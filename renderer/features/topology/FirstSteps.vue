@@ -64,10 +64,10 @@ function startingWords(host: HostView): string {
   <Loading v-else-if="looking" text="Checking your hosts" />
   <EmptyState v-else :icon="Rotate3d" title="No cluster yet">
     <template v-if="ready !== null">
-      None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then join the other hosts to it.
+      None of your hosts is in a cluster. Add all the hosts that you need, and then build one from them.
     </template>
     <template v-else-if="foreign !== null">
-      Cannot create a cluster on {{ foreign.host.name }}. {{ whyNotNow('create-cluster', foreign.id) }}
+      Cannot build a cluster on {{ foreign.host.name }}. {{ whyNotNow('create-cluster', foreign.id) }}
     </template>
     <template v-else>None of your hosts is connected yet. The panel on the right shows why.</template>
     <template #action><NextStep /><TryDemo /></template>

@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { GripVertical, HousePlug, LoaderCircle, LogIn, Plus, Rotate3d, Wrench } from '@lucide/vue';
+import { GripVertical, HousePlug, LoaderCircle, LogIn, Plus, Wrench } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { findRemoteNode } from '../../../agent/core/health/topology/remote-nodes.ts';
 import type { ClusterView, HostView } from '../../../electron/host/api.ts';
@@ -12,11 +12,12 @@ import { useFleet } from '../../shared/stores/fleet.ts';
 import { useJoining } from '../../shared/stores/joining.ts';
 import { useToasts } from '../../shared/stores/toasts.ts';
 import Badge from '../../shared/ui/Badge.vue';
+import { buildEntry } from '../../shared/ui/build-entry.ts';
 import Button from '../../shared/ui/Button.vue';
 import IconButton from '../../shared/ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../../shared/ui/Menu.vue';
 import Name from '../../shared/ui/Name.vue';
-import { disabledBecause, opens } from '../../shared/ui/guarded-entry.ts';
+import { disabledBecause } from '../../shared/ui/guarded-entry.ts';
 import RowMenuButton from '../../shared/ui/RowMenuButton.vue';
 import { isOutdated, removedWords } from '../../shared/words/cluster-words.ts';
 import { hostAddress, hostWords } from '../../shared/words/host-words.ts';
@@ -52,7 +53,7 @@ const several = computed(() => cluster?.capabilities.joinSeveral === true && rea
 const ticked = ref<readonly string[]>([]);
 const chosen = computed(() => (several.value ? ready.value.filter(({ id }) => ticked.value.includes(id)) : []));
 const hint = computed(() => {
-  if (cluster === null) return 'Create a cluster on one of these hosts.';
+  if (cluster === null) return 'Build a cluster from these hosts.';
   return whyClosed.value === null ? 'Drag onto the diagram to join.' : '';
 });
 
@@ -89,12 +90,7 @@ function join(hosts: readonly HostView[]): void {
 const canConvert = (host: HostView): boolean => removedWords(host) !== null && !isOutdated(host);
 
 function entries(host: HostView): MenuEntry[] {
-  const create: MenuEntry = {
-    kind: 'item',
-    text: 'Create a cluster here…',
-    icon: Rotate3d,
-    ...opens({ kind: 'create', hostId: host.id }),
-  };
+  const build = buildEntry(host.id);
   const show: MenuEntry = {
     kind: 'item',
     text: 'Show in Hosts',
@@ -112,7 +108,7 @@ function entries(host: HostView): MenuEntry[] {
           run: () => void standAlone(host),
         },
       ];
-  if (cluster === null) return [create, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
+  if (cluster === null) return [build, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
   const joinIt: MenuEntry = {
     kind: 'item',
     text: `Join ${cluster.name}…`,
@@ -120,7 +116,7 @@ function entries(host: HostView): MenuEntry[] {
     ...disabledBecause(whyNotJoin(cluster.id, host.id)),
     run: () => join([host]),
   };
-  return [joinIt, create, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
+  return [joinIt, build, ...own, ...hostGuestsEntries(host), ...modeEntries(host), show];
 }
 
 async function standAlone(host: HostView): Promise<void> {

@@ -2,6 +2,7 @@
 import { Cable, EllipsisVertical, List, Network, Plus, RefreshCw } from '@lucide/vue';
 import { computed, shallowRef, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, HostView } from '../../../electron/host/api.ts';
+import BuildPanel from '../configuration/build/BuildPanel.vue';
 import DrillMark from '../drill/DrillMark.vue';
 import DrillPanel from '../drill/DrillPanel.vue';
 import { whyNotJoin, whyNotNow } from '../../shared/stores/guard.ts';
@@ -327,6 +328,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             Drop {{ leaving.drag.value.name }} here to remove it from {{ cluster?.name }}
           </p>
           <template v-if="cluster !== null">
+            <BuildPanel :cluster="cluster" />
             <JoinPanel
               v-if="proposed !== null"
               ref="joinPanel"

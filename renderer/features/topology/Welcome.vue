@@ -13,7 +13,7 @@ const choices = computed(() => [
     id: 'connect-cluster',
     icon: Plug,
     title: 'Connect to a cluster',
-    text: 'Reach Proxmox VE or Pacemaker over SSH, in read-only mode if you like. Or build a new cluster on Debian servers.',
+    text: 'Reach Proxmox VE or Pacemaker over SSH, in read-only mode if you like. Or build a new one from your servers.',
     run: () => useDialogs().open({ kind: 'add-host' }),
   },
   {

@@ -114,7 +114,8 @@ export type OpenDialog =
   | { readonly kind: 'rename'; readonly clusterId: string; readonly nodeId: number | null; readonly name?: string }
   | { readonly kind: 'guests'; readonly clusterId: string; readonly ask: GuestQuestion }
   | { readonly kind: 'ha'; readonly clusterId: string; readonly ask: HaQuestion }
-  | { readonly kind: 'create'; readonly hostId: string }
+  /** `documentId`: the open file with the design. */
+  | { readonly kind: 'build'; readonly documentId: string }
   | { readonly kind: 'change-host'; readonly hostId: string }
   | { readonly kind: 'import-hosts'; readonly isReadOnly?: boolean }
   | { readonly kind: 'other-nodes'; readonly clusterId: string }

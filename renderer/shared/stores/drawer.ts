@@ -53,9 +53,9 @@ export const useDrawer = defineStore('operations-drawer', () => {
   /** The user is still where the operation was started. */
   const isWaiting = ({ id }: OperationView): boolean => own.get(id) === route.value.screen;
 
-  /** A new cluster is shown as soon as its first node is in it, while the last steps run. */
+  /** A new cluster is shown as soon as it runs, while the last steps of its build follow. */
   function showNewCluster(operation: OperationView): void {
-    const clusterId = fleet.host(operation.hostIds[0] ?? null)?.clusterId ?? null;
+    const { clusterId } = operation;
     if (operation.kind !== 'create' || clusterId === null || !own.has(operation.id)) return;
     if (isWaiting(operation)) goTo({ screen: 'topology', rest: '', cluster: clusterId });
     own.delete(operation.id);

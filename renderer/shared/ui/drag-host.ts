@@ -17,7 +17,7 @@ const THRESHOLD = 5;
 /** `target` is the element to drop on; `onDrop` gets what was dragged: ids of hosts, or of nodes. */
 export function useHostDrag(
   target: Readonly<Ref<HTMLElement | null>>,
-  onDrop: (ids: readonly string[]) => void,
+  onDrop: (ids: readonly string[], at: Pick<HostDrag, 'x' | 'y'>) => void,
 ): {
   drag: ShallowRef<HostDrag | null>;
   press: (event: PointerEvent, ids: readonly string[], name: string) => void;
@@ -40,7 +40,7 @@ export function useHostDrag(
       if (lifted.pointerId !== pointerId) return;
       const dropped = drag.value !== null && isOver(target.value, lifted.clientX, lifted.clientY);
       end();
-      if (dropped) onDrop(ids);
+      if (dropped) onDrop(ids, { x: lifted.clientX, y: lifted.clientY });
     };
     const cancel = (): void => end();
     const key = (pressed: KeyboardEvent): void => {

@@ -92,7 +92,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
     entry: inClusterMenu(/^Test the network/),
     reached: (page) => testId('network-start')(page).and(page.locator(':enabled')),
   },
-  creation: { entry: inHostMenu(/^Create a cluster/), reached: dialog(/^Create a cluster on spare1/) },
+  creation: { entry: inHostMenu(/^Build a cluster/), reached: testId('build-cluster') },
   join: action(inAddMenu(/^Join spare1/), dialog(/^Join spare1/)),
   removal: action(inNodeMenu(/^Remove pve3/), dialog(/^Remove pve3/)),
   separation: action(inNodeMenu(/^Separate pve3/), dialog(/^Separate pve3/)),

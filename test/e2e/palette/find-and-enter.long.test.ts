@@ -43,7 +43,6 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'hosts/ImportHostsDialog': ['import', /^Import hosts/],
   'hosts/RemoveHostDialog': ['remove list spare1', /from the list/],
   'intake/PasteDialog': ['analyze pasted', /^Analyze pasted/],
-  'join/CreateDialog': ['new cluster', /^Create a cluster/],
   'join/JoinPanel': ['addnode', /^Join spare1/],
   'color-and-read-only/MarkDialog': ['color', /^Protect/],
   'may-stop/MayStopDialog': ['may-stop pve2', /^Is it safe to shut down pve2/],
@@ -66,6 +65,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
 const LISTED: Readonly<Record<string, readonly [query: string, option: string]>> = {
   'apply/ApplyDialog': ['apply', 'Apply changes to corosync.conf…'],
   'apply/TrialOverrideDialog': ['trial', 'Apply changes to corosync.conf…'],
+  'configuration/build/BuildDialog': ['new cluster', 'Build a cluster…'],
   'configuration/AddLinkDialog': ['add link', 'Add a link…'],
   'configuration/document/FileDialogs': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'drafts/EarlierDraft': ['draft', 'Configuration'],

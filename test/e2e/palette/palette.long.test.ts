@@ -1,13 +1,13 @@
 /** Finding things by keyboard, addresses, and edits that are not lost, on the demo. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildOn } from '../../build-request.ts';
 import { openPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
 
 test('the palette finds a node by its address; its address in the app and an unapplied edit outlive a reload', async () => {
   const server = await DemoApp.start();
-  const second = { clusterName: 'test', engine: 'totem', links: [], linkMode: null, nodeId: null, votes: 1 } as const;
-  await server.done(server.api.createCluster(server.hostId('spare1'), second));
+  await server.done(buildOn(server.api, [server.hostId('spare1')], { name: 'test', target: 'agent' }));
   await server.waitFor('two clusters', () => server.app.snapshot().clusters.length === 2);
   const addressOf = (node: string, cluster: string): string =>
     `topology/${node}?cluster=${encodeURIComponent(server.cluster(cluster).id)}`;

@@ -11,6 +11,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { OperationView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { otherAgent } from '../../node/installation/broken-agent.ts';
+import { buildOn } from '../../build-request.ts';
 import { appOn, connect, installAgent, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import { recordSnapshots } from './snapshot-recorder.ts';
@@ -71,10 +72,8 @@ for (const engine of [BUNDLED, 'corosync'] as const)
 
     test('an installation', () => expectCalm(() => app.api.installAgent(hostId(1)), 0));
 
-    test('a new cluster on a host without the agent', () => {
-      const request = { clusterName: 'lab', engine, links: [], linkMode: null, nodeId: null, votes: 1 };
-      return expectCalm(() => app.api.createCluster(hostId(0), request), 1);
-    });
+    test('a new cluster on a host without the agent', () =>
+      expectCalm(() => buildOn(app.api, [hostId(0)], { name: 'lab', target: 'agent', engine }), 1));
 
     test('an installation on the only node', () => expectCalm(() => app.api.installAgent(hostId(0)), 1));
 

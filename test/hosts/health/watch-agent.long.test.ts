@@ -10,6 +10,7 @@ import type { Finding } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
+import { buildOn } from '../../build-request.ts';
 import { appOn, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -81,14 +82,7 @@ for (const engine of [BUNDLED, 'corosync'] as const)
     test('creating a cluster raises no alarm', () =>
       expectNoAlarm(() =>
         finish(
-          app.api.createCluster(hostIds[0] ?? '', {
-            clusterName: 'lab',
-            engine,
-            links: [],
-            linkMode: null,
-            nodeId: null,
-            votes: 1,
-          }),
+          buildOn(app.api, hostIds.slice(0, 1), { name: 'lab', target: 'agent', engine }),
         ),
       ));
 

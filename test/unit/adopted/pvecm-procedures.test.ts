@@ -135,7 +135,6 @@ describe('pvecm create', () => {
       ['ring', ['192.0.2.1']],
       ['local', ['127.0.1.1']],
     ]),
-    clusterNames: ['lab'],
   };
   const request: CreateRequest = {
     clusterName: 'virt',
@@ -173,7 +172,6 @@ describe('pvecm create', () => {
     assert.match(refusal({}, { isMounted: false }), /not mounted/);
     assert.match(refusal({}, { version: '5.4-3' }), /Corosync 2/);
     assert.match(refusal({}, { resolved: new Map() }), /host name pve1 does not resolve/);
-    assert.ok(creation.checkCreation(host, { ...request, clusterName: 'lab' }).some(({ state }) => state === 'warn'));
   });
 });
 

@@ -9,7 +9,7 @@ import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
 import type { Features } from '../../../electron/host/drivers/driver.ts';
 import { driverOf } from '../../../electron/host/drivers/pick-driver.ts';
 
-/** Creation is a call on a host, and neither a drill nor a rolling update is a call of a driver. Our agent has other calls for fencing. */
+/** A build is a call on hosts, and neither a drill nor a rolling update is a call of a driver. Our agent has other calls for fencing. */
 const CALLS: Record<
   Exclude<keyof Features, 'creation' | 'drill' | 'fencing' | 'rolling'> | 'qdeviceRemoval',
   readonly (keyof BackendApi)[]

@@ -11,14 +11,14 @@ type Call = keyof BackendApi;
 
 /** These calls change no node. A new call belongs here only if that is true of it too; otherwise it needs an action. */
 const CHANGE_NO_NODE = `
-  acknowledge addHost addOtherNodes approveKey askBeforeStop backupJobs cancel captureScript changeHost checkAgain checkNetwork checkUp
+  acknowledge addHost addOtherNodes approveKey askBeforeStop backupJobs cancel captureScript changeHost checkAgain checkUp
   closeCapture closeConsole closeScreen commandLog confHistory configuredHosts dependents dismissDamage drillReport drills endUpload
   eventLog exportCommandLog fenceParameters fileHistory fileVersion firewall forecastFailure forgetSecrets giveSecret guestBackups
   guestDetails guestMaterial guests haState hostGuests incidents labCut labCutLink labHeal labKill labReplaceKey labStart leaveDemo leftovers
   linesAround linkHistory linkPairs listMonitoringKeys listPage logLines machines markCluster markOff monitoringKeyScript
   fencingNeeds hostFenceAgents hostFenceParameters planFencing
   nodeInterfaces nodeSoftware offerOtherNodes openCapture
-  openConf openConsole openGuestConsole openGuestScreen planAddressChange planApplyCommands planAgentUpgrade planBridge planConf planCreation planDrill planHa
+  openConf openConsole openGuestConsole openGuestScreen planAddressChange planApplyCommands planAgentUpgrade planBridge planConf planBuild describeHosts planDrill planHa
   planLiveChange planMove planQDevice planQDeviceRemoval planRemoval planRename planRepair planRolling planSeparation planShutdown planWake
   preflightJoin publicKeys reaches readConsole readFile readScreen reconnect removeHost replaceKey reportPiece resizeConsole saveCapture
   sendUpload setAsideChanges setAsideFile shutdowns startDemo stayInTray stopDrill storageContent storages supportReport tasks testNetwork

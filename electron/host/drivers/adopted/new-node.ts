@@ -19,6 +19,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { HostReading } from '../../read-host/host-reading.ts';
+import type { JoinNodeIds } from '../driver.ts';
 import {
   chooseLinkAddresses,
   findUnresolved,
@@ -56,6 +57,7 @@ interface Options {
   /** The cluster's tool assigns the lowest free node id, and not the one after the highest. */
   readonly reusesIds?: boolean;
   readonly chosen?: JoinAddresses;
+  readonly nodeIds?: JoinNodeIds;
 }
 
 const ASK_MS = 30_000;
@@ -65,13 +67,13 @@ export async function describeNewNodes(
   fleet: Fleet,
   clusterId: string,
   links: readonly RemoteHost[],
-  { chosen: requested = {}, reusesIds = false, whyNotNow = () => null }: Options = {},
+  { chosen: requested = {}, nodeIds = {}, reusesIds = false, whyNotNow = () => null }: Options = {},
 ): Promise<NewNodes> {
   if (links.length === 0) throw new Error('Select at least one host to join.');
   const survey = await surveyMembers(fleet, clusterId);
   const { nodelist } = model(parse(survey.present));
   const ids = assignNodeIds(nodelist, links.length, reusesIds);
-  const hosts = await Promise.all(links.map((link, index) => inspectHost(link, ids[index] ?? 0)));
+  const hosts = await Promise.all(links.map((link, index) => inspectHost(link, nodeIds[link.id] ?? ids[index] ?? 0)));
   const names = [
     ...listHostNames(nodelist),
     ...hosts.flatMap(({ name }) => listCandidateNames(nodelist, name)),

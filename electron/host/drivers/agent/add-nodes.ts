@@ -8,7 +8,7 @@ import type { Check, JoinAddresses, JoinPreflight, PlanAnswers } from '../../api
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { checkNetworkBeforeJoin } from '../../network/before-changes.ts';
-import type { DriverContext } from '../driver.ts';
+import type { DriverContext, JoinNodeIds } from '../driver.ts';
 import { awaitService, isInService, readReport } from './await-service.ts';
 import { agentOf } from './install-agent.ts';
 import { joinHosts, membersChecks, newcomersChecks, requestOf } from './join.ts';
@@ -85,6 +85,7 @@ export function join(
   hostIds: readonly string[],
   answers?: PlanAnswers,
   chosen: JoinAddresses = {},
+  nodeIds: JoinNodeIds = {},
 ): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
@@ -100,13 +101,14 @@ export function join(
       locks: [clusterId, ...hostIds],
       clusterId,
       hostIds,
-      again: () => join(context, clusterId, hostIds, answers, chosen),
+      again: () => join(context, clusterId, hostIds, answers, chosen, nodeIds),
     },
     async (running) => {
       const newcomers = await Promise.all(
         hosts.map(async (host) => {
           const agent = await agentOf(running, host);
-          return { agent, hostId: host.id, request: await buildRequest(host, chosen) };
+          const request = { ...(await buildRequest(host, chosen)), nodeId: nodeIds[host.id] ?? null };
+          return { agent, hostId: host.id, request };
         }),
       );
       const all = [...new Set([...fleet.reachableMembers(clusterId), ...hosts])];
@@ -130,7 +132,7 @@ export function join(
   );
 }
 
-async function agentCheck(
+export async function agentCheck(
   host: RemoteHost,
   { bundleDirectory, fetchRuntime }: Omit<DriverContext, 'fleet'>,
 ): Promise<Check> {
@@ -143,7 +145,7 @@ async function agentCheck(
     ]);
     const problem = whyUnsupported(found, runtimes);
     if (problem !== null) return { ...check, state: 'fail', detail: problem };
-    const detail = `${found.system} on ${found.machine}. The agent is not running on this host, and will be installed before the join.`;
+    const detail = `${found.system} on ${found.machine}. The agent is not running on this host, and will be installed first.`;
     return { ...check, state: 'pass', detail };
   } catch (error) {
     return { ...check, state: 'fail', detail: messageOf(error) };

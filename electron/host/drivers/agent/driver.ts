@@ -15,6 +15,7 @@ import { planApplyCommands } from './apply-commands.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
 import { changeGuests } from './change-guests.ts';
 import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf } from './conf.ts';
+import { planAgentCreation } from './creation.ts';
 import { moveEngine, planMove, restartEngine } from './engine.ts';
 import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
 import { createBridge, planBridge } from './bridge.ts';
@@ -27,7 +28,7 @@ import { changeLive, planLiveChange } from './live-change.ts';
 import { agentOn } from './members.ts';
 import { memberOf } from '../../fleet/member-agent.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
-import { createCluster, expectVotesOn } from './single-host.ts';
+import { expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
 import { planAgentUpgrade, upgradeAgents } from './upgrade-agents.ts';
 import { addQDevice, planQDevice, removeQDevice } from './qdevice.ts';
@@ -93,7 +94,7 @@ export const agentDriver: ClusterDriver = {
   haState,
   standby,
 
-  creation: { planCreation: async () => null, createCluster },
+  creation: planAgentCreation,
   join: { preflightJoin, join },
   removal: { planRemoval, removeNodes },
   qdevice: { planQDevice, addQDevice, planQDeviceRemoval: async () => null, removeQDevice },

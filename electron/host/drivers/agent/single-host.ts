@@ -1,14 +1,12 @@
 /** The app's operations on one host and its agent. The host may be in no cluster, so that no driver can be picked. */
 import { OLDEST_COMPATIBLE } from '../../../../agent/core/agent-version.ts';
-import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { hostIsSimulated } from '../../../demo/plan.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { notConnected } from '../../fleet/remote-host.ts';
 import type { DriverContext } from '../driver.ts';
 import { awaitService, isInService } from './await-service.ts';
-import { agentOf, installStep } from './install-agent.ts';
-import { agentOn, cancellable } from './members.ts';
+import { installStep } from './install-agent.ts';
+import { agentOn } from './members.ts';
 
 export { changeHostGuests } from './change-guests.ts';
 export { listHostGuests } from './list-guests.ts';
@@ -75,28 +73,6 @@ export function uninstallAgent(context: DriverContext, hostId: string): string {
       step({ ...shown, state: 'running' });
       await host.uninstall();
       step({ ...shown, state: 'done' });
-    },
-  );
-}
-
-export function createCluster(context: DriverContext, hostId: string, request: CreateRequest): string {
-  const { fleet, operations } = context;
-  const host = fleet.host(hostId);
-  if (host.ssh === null) throw new Error(notConnected(host.entry.name));
-  return operations.start(
-    {
-      kind: 'create',
-      title: `Create the cluster ${request.clusterName}`,
-      result: `Cluster ${request.clusterName} created, with ${host.entry.name} as its first node.`,
-      cancellable: true,
-      locks: [hostId],
-      hostIds: [hostId],
-      again: () => createCluster(context, hostId, request),
-    },
-    async (running) => {
-      const agent = await agentOf(running, host);
-      await cancellable(running, [agent], () => agent.createCluster(running.id, request, author()));
-      await awaitService([host], running.signal);
     },
   );
 }

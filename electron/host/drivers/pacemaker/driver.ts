@@ -14,6 +14,7 @@ import { standbyThrough } from '../adopted/standby.ts';
 import { fencingSetup } from './fence-devices/set-up.ts';
 import { askPacemakerHa, clearHaError, NO_HA, readHaPage } from './ha.ts';
 import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
+import { planPcsCreation } from './pcs/creation.ts';
 import { pcsQDevicePlanners } from './pcs/qdevice.ts';
 import { planPcsRename } from './pcs/rename.ts';
 import { pacemakerWorkloads } from './rolling.ts';
@@ -73,6 +74,7 @@ export const pacemakerDriver: ClusterDriver = {
 export const pcsDriver: ClusterDriver = {
   ...pacemakerDriver,
   type: 'pcs',
+  creation: planPcsCreation,
   addressChange: changeAddressesWith(openAdoptedCluster),
   qdevice: changeQDeviceWith(pcsQDevicePlanners),
   rename: renameWith(planPcsRename),

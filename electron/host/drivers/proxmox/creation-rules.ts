@@ -19,8 +19,6 @@ export interface CreationFacts {
   readonly addresses: readonly string[];
   /** The addresses of the host names among the links, and under the key '' those of the node's own name. */
   readonly resolved: ReadonlyMap<string, readonly string[]>;
-  /** The names of the other clusters in the app. */
-  readonly clusterNames: readonly string[];
 }
 
 /** knet has 16 bits for a node id. */
@@ -72,12 +70,6 @@ function whyNotHost({ isInCluster, isMounted, name, version }: CreationFacts): s
 export function checkCreation(facts: CreationFacts, request: CreateRequest): Check[] {
   const { clusterName, linkMode, nodeId, votes } = request;
   const name = checkClusterName(clusterName);
-  const duplicate: Check = {
-    id: 'name-in-use',
-    title: 'Cluster name',
-    state: 'warn',
-    detail: `Another cluster in this app is named ${clusterName}. The name cannot be changed later, and clusters with the same name cannot share a QDevice host.`,
-  };
   return [
     passOrFail(
       'host',
@@ -86,7 +78,6 @@ export function checkCreation(facts: CreationFacts, request: CreateRequest): Che
       `${facts.name} is not in a cluster. Its guests and settings are kept.`,
     ),
     ...failIf('name', 'Cluster name', name.ok ? null : fullSentence(name.error)),
-    ...(facts.clusterNames.includes(clusterName) ? [duplicate] : []),
     passOrFail(
       'links',
       'Links',

@@ -1,4 +1,4 @@
-/** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
+/** Plans a new Proxmox VE cluster: one host runs "pvecm create", and the others join. */
 import { readScript } from '../../../../agent/os/read-script.ts';
 import { familyOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
@@ -10,17 +10,17 @@ import {
 } from '../../../../agent/core/health/observation/host-state.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { quote, withValues } from '../../../../agent/core/shell-word.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { sharedTextOf } from '../../read-host/host-reading.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
+import { toCreateRequest, type Creation } from '../creation.ts';
 import type { Features } from '../driver.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
-import { startProcedure } from '../adopted/membership/operations.ts';
-import { commandStep, prepareProcedure } from '../adopted/membership/procedure.ts';
-import type { HostAction, HostStep, PreparedProcedure } from '../adopted/membership/procedure.ts';
+import { commandStep } from '../adopted/membership/procedure.ts';
+import type { HostAction, HostStep } from '../adopted/membership/procedure.ts';
 import { until } from '../adopted/wait.ts';
+import { planFirstJoins } from './creation-joins.ts';
 import { checkCreation, formatCreateCommand } from './creation-rules.ts';
 import { planDisarmForCreation } from './disarm.ts';
 import { findPvecmError } from './pvecm-output.ts';
@@ -94,15 +94,13 @@ function createStep(link: RemoteHost, request: CreateRequest): HostAction {
   };
 }
 
-async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequest): Promise<PreparedProcedure> {
-  const link = fleet.host(hostId);
+type FirstNode = Required<Pick<Creation, 'checks' | 'losses' | 'steps'>>;
+
+async function planFirstNode(link: RemoteHost, request: CreateRequest): Promise<FirstNode> {
   const host = connectTo(link);
-  const names =
-    request.links.length === 0
-      ? ['']
-      : request.links
-          .map(({ address }) => address)
-          .filter((address) => familyOf(address) === null && isHostName(address));
+  const names = request.links
+    .map(({ address }) => address)
+    .filter((address) => familyOf(address) === null && isHostName(address));
   const lines = (await host.shell(questionsFor(names), ASK_MS)).split('\n');
   const valuesOf = (key: string): string[][] =>
     lines.map((line) => line.split(' ')).flatMap(([first, ...values]) => (first === key ? [values] : []));
@@ -117,7 +115,6 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
         lines.includes('in-cluster') || (link.adopted !== null && statusOf(link.adopted.observation) !== null),
       addresses: valuesOf('address').flat(),
       resolved: new Map(names.map((name) => [name, resolve(name)])),
-      clusterNames: fleet.clusters().map(({ name }) => name),
     },
     request,
   );
@@ -135,12 +132,12 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
       title: 'Check that the cluster has quorum and that /etc/pve is writable',
       where: host.name,
       command: 'pvecm status',
+      commits: true,
       run: () => waitForCluster(link, request.clusterName),
     },
   ];
   const disarm = planDisarmForCreation(link);
-  return prepareProcedure({
-    tool: 'pvecm',
+  return {
     checks: [...checks, ...disarm.checks],
     losses: [
       ...oldFiles.map((file) => `${file} is backed up and replaced.`),
@@ -150,25 +147,23 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
     ],
     steps: [
       backup,
-      ...disarm.steps,
+      ...disarm.steps.map(({ release, ...step }) => ({ ...step, ...(release && { undo: release }) })),
       ...changes.map((step, index) => (index === 0 ? { ...step, undo: undoCreation(link, backup) } : step)),
+      // Each join and the apply disarm HA by themselves, so it cannot wait for the end of the build.
+      ...disarm.steps.flatMap(({ release }) => (release === undefined ? [] : { ...release, ignoresCancel: true })),
     ],
-  });
+  };
 }
 
-export const proxmoxCreation: Features['creation'] = {
-  planCreation: async ({ fleet }, hostId, request) => (await prepareCreation(fleet, hostId, request)).plan,
-  createCluster(context, hostId, request) {
-    const link = context.fleet.host(hostId);
-    const operation = {
-      kind: 'create',
-      title: `Create the cluster ${request.clusterName}`,
-      result: `Cluster ${request.clusterName} created, with ${link.entry.name} as its first node.`,
-      hostIds: [hostId],
-    } as const;
-    return startProcedure(context, operation, async () => {
-      await link.inspect();
-      return prepareCreation(context.fleet, hostId, request);
-    });
-  },
+export const planProxmoxCreation: Features['creation'] = async (_context, design) => {
+  const { checks, first, joins, losses } = await planFirstJoins(design);
+  const own = first.isMember ? null : await planFirstNode(first.link, toCreateRequest(design, first));
+  return {
+    tool: 'pvecm',
+    checks: [...(own?.checks ?? []), ...checks],
+    losses: [...(own?.losses ?? []), ...losses],
+    first,
+    steps: own?.steps ?? [],
+    joins,
+  };
 };

@@ -15,7 +15,7 @@ import { standbyThrough } from '../adopted/standby.ts';
 import { listBootGuests } from './boot-guests.ts';
 import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
-import { proxmoxCreation } from './creation.ts';
+import { planProxmoxCreation } from './creation.ts';
 import { planDisarmForShutdown } from './disarm.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
@@ -66,7 +66,7 @@ export const proxmoxDriver: ClusterDriver = {
   join: joinWith(planProxmoxJoin),
   removal: removeWith(planProxmoxRemoval),
   leftovers: { leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId), cleanUp },
-  creation: proxmoxCreation,
+  creation: planProxmoxCreation,
   separation: proxmoxSeparation,
   addressChange: changeAddressesWith(openAdoptedCluster),
   rename: renameWith(planProxmoxRename),

@@ -180,8 +180,8 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
   };
 }
 
-export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen = {}) => {
-  const described = await describeNewNodes(fleet, clusterId, links, { whyNotNow: whyNotWithAbsent, chosen });
+export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen = {}, nodeIds = {}) => {
+  const described = await describeNewNodes(fleet, clusterId, links, { whyNotNow: whyNotWithAbsent, chosen, nodeIds });
   const { places, survey } = described;
   const { present } = survey;
   const outline = { places, apart: links.length > 1 ? ONE_BY_ONE : null };

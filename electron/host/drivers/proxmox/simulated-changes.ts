@@ -7,7 +7,7 @@ import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts'
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { installConf, moveServers, renameServer, separateServer } from '../../../demo/proxmox/changes.ts';
+import { createCluster, installConf, moveServers, renameServer, separateServer } from '../../../demo/proxmox/changes.ts';
 import { ProxmoxDemo } from '../../../demo/proxmox/proxmox-demo.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -29,8 +29,10 @@ import { assignNodeIds } from '../adopted/new-node.ts';
 import { checkCluster, renameWith, type PlanRename } from '../adopted/rename.ts';
 import { absentOf, surveyCluster, surveyMembers, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
+import { toCreateRequest } from '../creation.ts';
 import type { Features } from '../driver.ts';
 import { failIf, refuse } from './checks.ts';
+import { formatCreateCommand } from './creation-rules.ts';
 import { predictConf } from './join-forecast.ts';
 import { formatAddCommand } from './join-steps.ts';
 import { deleteNodeCommand } from './pvecm-steps.ts';
@@ -45,20 +47,22 @@ export function demoOf(fleet: Fleet): ProxmoxDemo {
 }
 
 /** The model has no SSH keys and no config.db, so this leaves out the backups and the SSH trust of a real join. */
-const planJoin: PlanJoin = async (fleet, clusterId, [link]) => {
+const planJoin: PlanJoin = async (fleet, clusterId, [link], chosen = {}, nodeIds = {}) => {
   const survey = await surveyCluster(fleet, clusterId);
   const { observation } = (await link?.observe()) ?? {};
   const [member] = survey.nodes;
   if (!link?.ssh || observation === undefined || member === undefined)
     throw new Error('Select a host that is running.');
   const { name } = link.entry;
-  const [nodeId = 0] = assignNodeIds(survey.status.members, 1, false);
+  const nodeId = nodeIds[link.id] ?? assignNodeIds(survey.status.members, 1, false)[0] ?? 0;
   // Every server of the model lists its networks in the same order.
   const networks = addressesOf(member.observation).map(({ address }) => address);
   const links = modelOf(survey.present).nodelist.find((node) => node.nodeId === member.nodeId)?.addresses ?? [];
   const addresses = links.map((entry) => ({
     link: entry.link,
-    address: addressesOf(observation)[networks.indexOf(entry.address)]?.address ?? '',
+    address:
+      (chosen[link.id]?.find((own) => own.link === entry.link) ?? addressesOf(observation)[networks.indexOf(entry.address)])
+        ?.address ?? '',
   }));
   const away = absentOf(survey).map((node) => node.name);
   const refusal =
@@ -206,7 +210,27 @@ const addressChange = changeAddressesWith(openAdoptedCluster, ({ fleet }, trial,
   })),
 );
 
+/** A standalone server of the model has no guests, and no files to back up. */
+const creation: Features['creation'] = async ({ fleet }, design) => {
+  const first = design.nodes.find(({ isMember }) => isMember) ?? design.nodes[0];
+  const request = toCreateRequest(design, first);
+  const create: HostStep = {
+    id: 'create',
+    title: 'Create the cluster',
+    where: first.name,
+    command: formatCreateCommand(request),
+    commits: true,
+    run: () => demoOf(fleet).simulate((cluster) => createCluster(cluster.server(first.name), request)),
+  };
+  const memberAddress = first.link.entry.address;
+  const joins = design.nodes
+    .filter((node) => node !== first && !node.isMember)
+    .map((node) => ({ node, command: formatAddCommand({ ...node, memberAddress, version: null }) }));
+  return { tool: 'pvecm', first, steps: first.isMember ? [] : [create], joins };
+};
+
 export const simulatedChanges = {
+  creation,
   join: { ...joinWith(planJoin), takesOneHost: true },
   removal: removeWith(planRemoval),
   separation: separateWith(planSeparation),

@@ -4,6 +4,8 @@ import { computed, useTemplateRef, watch } from 'vue';
 import Button from '../../../shared/ui/Button.vue';
 import Views from '../../../shared/ui/Views.vue';
 import { count } from '../../../shared/words/time.ts';
+import { useBuilding } from '../build/building.ts';
+import HostTray from '../build/HostTray.vue';
 import ClusterCanvas from './ClusterCanvas.vue';
 import HostDropZone from './HostDropZone.vue';
 import NetworkSplit from './NetworkSplit.vue';
@@ -39,6 +41,17 @@ const hint = computed(() => {
   return cutOff.length > 0
     ? `The largest partition cannot reach ${count(cutOff.length, 'other node')}.`
     : 'Click nodes or links to simulate their failure.';
+});
+
+const building = useBuilding();
+/** The open file, if hosts can be dropped on it. */
+const design = computed(() => (draft.cluster === null ? building.findOffered(fileKey) : null));
+const nodesWithHosts = computed(() => {
+  const hosts = design.value === null ? [] : building.listPlaced(design.value);
+  return nodes.value.map((node) => {
+    const host = hosts[draft.ring.nodes.find(({ key }) => key === node.key)?.index ?? -1];
+    return host ? { ...node, role: host.host.name === node.label ? 'host' : host.host.name } : node;
+  });
 });
 
 const failure = computed(() => (scenario.value === 'failures' ? { down: down.value, votes: votes.value } : null));
@@ -103,7 +116,7 @@ watch(
       v-bind="$attrs"
       :class="{ old: draft.syntaxError !== null }"
       :draft="draft"
-      :nodes="nodes"
+      :nodes="nodesWithHosts"
       :links="links"
       :ports="ports"
       :device="device"
@@ -127,6 +140,7 @@ watch(
       </template>
       <template #tools>
         <HostDropZone v-if="draft.cluster !== null && scenario === null" :cluster="draft.cluster" />
+        <HostTray v-else-if="design !== null && scenario === null" :document="design" :ring="draft.ring" />
       </template>
     </ClusterCanvas>
   </section>

@@ -1,81 +1,20 @@
 <script setup lang="ts">
-import { GripVertical, Server } from '@lucide/vue';
-import { computed, useTemplateRef } from 'vue';
+import { computed } from 'vue';
 import type { ClusterView } from '../../../../electron/host/api.ts';
-import { useHostDrag } from '../../../shared/ui/drag-host.ts';
-import DragLabel from '../../../shared/ui/DragLabel.vue';
 import { useProcedures, whyNotStarted } from '../membership/procedures.ts';
+import HostChips from './HostChips.vue';
 
-/** The standalone hosts below the diagram. Dragging one onto the diagram, or pressing it, proposes its join. */
+/** The standalone hosts below the diagram of a cluster. Dragging one onto the diagram, or pressing it, proposes its join. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const procedures = useProcedures();
 
 const hosts = computed(() => (whyNotStarted(cluster, 'add-node') === null ? procedures.joinableHosts : []));
-const zone = useTemplateRef('zone');
-const { drag, press } = useHostDrag(zone, ([hostId = '']) => procedures.dropHost(cluster, hostId));
 </script>
 
 <template>
-  <div v-if="hosts.length > 0" class="hosts row-2" role="group" aria-label="Standalone hosts">
-    <div ref="zone" class="zone" :class="{ over: drag?.over }"></div>
-    <div class="list row-1">
-      <button
-        v-for="{ id, host } in hosts"
-        :key="id"
-        type="button"
-        class="host row-1 small-text"
-        :title="`Drag into the diagram, or click, to join ${host.name} to ${cluster.name}`"
-        :data-testid="`diagram-host-${host.name}`"
-        @pointerdown="press($event, [id], host.name)"
-        @click="procedures.dropHost(cluster, id)"
-      >
-        <GripVertical class="icon-12" aria-hidden="true" /><Server class="icon-14" aria-hidden="true" /><span
-          class="truncate"
-          >{{ host.name }}</span
-        >
-      </button>
-    </div>
-    <Teleport v-if="drag !== null" to="body"
-      ><DragLabel :drag="drag.over ? { ...drag, name: `Join ${drag.name} to ${cluster.name}…` } : drag"
-    /></Teleport>
-  </div>
+  <HostChips
+    :hosts="hosts"
+    :describe="(name) => `Join ${name} to ${cluster.name}…`"
+    @drop="(hostId) => procedures.dropHost(cluster, hostId)"
+  />
 </template>
-
-<style scoped>
-.hosts {
-  min-width: 0;
-  user-select: none;
-}
-
-/* It covers the diagram down to this row. */
-.zone {
-  position: absolute;
-  inset: var(--gap-1) var(--gap-2) 36px;
-  border: 1px dashed transparent;
-  border-radius: var(--radius-2);
-  pointer-events: none;
-}
-
-.over {
-  border-color: var(--accent);
-}
-
-.list {
-  min-width: 0;
-  padding: 3px;
-  overflow-x: auto;
-  scrollbar-width: none;
-}
-
-.host {
-  flex: none;
-  max-width: 160px;
-  height: 24px;
-  padding: 0 var(--gap-2) 0 var(--gap-1);
-  border: 1px dashed var(--line-control);
-  border-radius: var(--radius-2);
-  background: var(--surface);
-  cursor: grab;
-  touch-action: none;
-}
-</style>

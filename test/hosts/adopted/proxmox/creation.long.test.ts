@@ -1,27 +1,20 @@
 /** Creates a cluster on a standalone Proxmox VE host whose HA is armed. The tests build on each other. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { shortenLease } from '../../../apply-matrix/addresses/node-timers.ts';
+import { buildOn, draftRequest } from '../../../build-request.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { CLUSTER_NAME } from '../../proxmox/pve-hosts.ts';
 import { listFailures, ProceduresOnPve, WAIT_MS } from './procedures-on-pve.ts';
 
 const HA_MS = 240_000;
-const REQUEST: CreateRequest = {
-  clusterName: CLUSTER_NAME,
-  engine: 'corosync',
-  links: [],
-  linkMode: null,
-  nodeId: null,
-  votes: 1,
-};
+const WISH = { name: CLUSTER_NAME, target: 'proxmox' } as const;
 
 describe('a creation with HA armed on Proxmox VE', { skip: whyNoHosts() }, () => {
   let on: ProceduresOnPve;
 
-  const create = () => on.app.api.createCluster(on.hostOf('hp1').id, REQUEST);
+  const create = () => buildOn(on.app.api, [on.hostOf('hp1').id], WISH);
   const isWatchdogActive = (): Promise<boolean> => on.hosts.cluster.isWatchdogActive(on.hosts.get('hp1'));
 
   async function assertArmed(): Promise<void> {
@@ -41,10 +34,11 @@ describe('a creation with HA armed on Proxmox VE', { skip: whyNoHosts() }, () =>
   after(() => on?.remove());
 
   test('has steps that disarm and arm HA', async () => {
-    const plan = await on.app.api.planCreation(on.hostOf('hp1').id, REQUEST);
+    const hostIds = [on.hostOf('hp1').id];
+    const plan = await on.app.api.planBuild(hostIds, await draftRequest(on.app.api, hostIds, WISH));
     assert.equal(listFailures(plan), '');
-    assert.match(plan?.checks.find(({ id }) => id === 'disarm-ha')?.detail ?? '', /HA would reset hp1/);
-    assert.deepEqual(plan?.steps.map(({ id }) => id).slice(1), ['disarm-ha', 'create', 'verify', 'arm-ha']);
+    assert.match(plan.checks.find(({ id }) => id === 'disarm-ha')?.detail ?? '', /HA would reset hp1/);
+    assert.deepEqual(plan.steps.map(({ id }) => id).slice(1, 5), ['disarm-ha', 'create', 'verify', 'arm-ha']);
   });
 
   test('that fails leaves a standalone host with HA armed', async () => {

@@ -66,14 +66,15 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
 
   test('a cluster is created on a standalone host', async () => {
     await page.getByRole('button', { name: 'Actions for hp1' }).click();
-    await choose(/^Create a cluster/);
-    const dialog = at('create-dialog');
+    await choose(/^Build a cluster/);
+    await at('draft-node-hp1').waitFor();
+    await at('build-cluster').click();
+    const dialog = at('build-dialog');
     await dialog.getByLabel('Cluster name').fill('virt');
-    await dialog.getByLabel('Address on link 0').selectOption(hosts.address('hp1'));
     await dialog.getByRole('button', { name: /steps with pvecm/ }).click();
     await dialog.getByText(`pvecm create virt --link0 ${hosts.address('hp1')}`).waitFor();
     await inAllLooks(view, 'pvecm-create');
-    await start(dialog.getByRole('button', { name: 'Create', exact: true }), 'create');
+    await start(at('build-confirm'), 'create');
     await assertVotes(1);
   });
 

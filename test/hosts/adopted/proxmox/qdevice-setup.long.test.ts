@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { model, parse, raiseConfigVersion } from '../../../../agent/core/conf/index.ts';
-import type { CreateRequest } from '../../../../agent/rpc/api.ts';
+import { newConf } from '../../../../agent/core/conf/index.ts';
+import type { BuildRequest } from '../../../../electron/host/api.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { CLUSTER_NAME } from '../../proxmox/pve-hosts.ts';
@@ -19,35 +20,31 @@ describe('a new Proxmox VE cluster and its QDevice', { skip: whyNoHosts() }, () 
   });
   after(() => on?.remove());
 
-  const creation = (): CreateRequest => ({
-    clusterName: CLUSTER_NAME,
-    engine: 'corosync',
-    links: [
-      { link: 0, address: on.hosts.address('hp1'), priority: 20 },
-      { link: 1, address: on.hosts.secondAddress('hp1'), priority: null },
-    ],
-    linkMode: null,
-    nodeId: 7,
-    votes: 2,
-  });
+  const drawn = (address = on.hosts.address('hp1')): BuildRequest => {
+    const addresses = [address, on.hosts.secondAddress('hp1')].map((own, link) => ({ link, address: own }));
+    const nodes = [{ name: 'hp1', nodeId: 7, votes: 2, addresses }];
+    const priorities = new Map([[0, 20]]);
+    const text = newConf({ clusterName: CLUSTER_NAME, transport: 'knet', secauth: 'on', nodes, priorities });
+    return { text, target: 'proxmox', engine: 'corosync', startsAtBoot: true };
+  };
+  const planBuild = (request = drawn()) => on.app.api.planBuild([on.hostOf('hp1').id], request);
 
   test('creates a cluster with links, a priority, a node id and votes', async () => {
-    const foreign = { ...creation(), links: [{ link: 0, address: on.hosts.address('hp2'), priority: null }] };
-    assert.match(listFailures(await on.app.api.planCreation(on.hostOf('hp1').id, foreign)), /is not an address of hp1/);
+    assert.match(listFailures(await planBuild(drawn(on.hosts.address('hp2')))), /hp1 has \S+ for link 0, not /);
     await on.run('hp1', 'systemctl mask corosync && echo old > /etc/corosync/authkey');
-    const plan = await on.app.api.planCreation(on.hostOf('hp1').id, creation());
+    const plan = await planBuild();
     assert.deepEqual(listCommands(plan), [
-      `pvecm create virt --link0 ${on.hosts.address('hp1')},priority=20 --link1 ${on.hosts.secondAddress('hp1')} --nodeid 7 --votes 2`,
+      `pvecm create virt --link0 ${on.hosts.address('hp1')},priority=20 --link1 ${on.hosts.secondAddress('hp1')} --nodeid 7`,
     ]);
-    assert.ok(!plan?.steps.some(({ id }) => id === 'disarm-ha'));
-    await on.finish(on.app.api.createCluster(on.hostOf('hp1').id, creation()), 'done');
+    assert.ok(!plan.steps.some(({ id }) => id === 'disarm-ha'));
+    await on.finish(on.app.api.buildCluster([on.hostOf('hp1').id], drawn()), 'done');
     assert.equal(on.hostOf('hp1').clusterId, on.cluster.id);
     await on.assertVotes(['hp1'], 2);
     assert.equal(on.nodeIdOf('hp1'), 7);
     assert.match(await on.run('hp1', 'corosync-cmapctl totem.interface.0.knet_link_priority'), /= 20$/);
     assert.match(
-      listFailures(await on.app.api.planCreation(on.hostOf('hp1').id, creation())),
-      /already has a corosync.conf/,
+      listFailures(await planBuild()),
+      /hp1 is a node of the cluster virt/,
     );
     await on.join(['hp2']);
     // Corosync shows link 1 only once there is a second node.

@@ -7,7 +7,7 @@ import { author } from '../../../author.ts';
 import { runReading } from '../../../command-scope.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
-import type { DriverContext, Method } from '../../driver.ts';
+import type { DriverContext, Features, JoinNodeIds, Method } from '../../driver.ts';
 import { describeAddition } from '../../qdevice-request.ts';
 import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
 import { checkCopiedHa, checkListedHosts } from './strays.ts';
@@ -20,6 +20,7 @@ export type PlanJoin = (
   clusterId: string,
   hosts: readonly RemoteHost[],
   addresses?: JoinAddresses,
+  nodeIds?: JoinNodeIds,
 ) => Promise<PreparedJoin>;
 
 export interface PreparedRemoval extends PreparedProcedure {
@@ -81,23 +82,20 @@ export function startProcedure(
   );
 }
 
-interface JoinMethods {
-  readonly preflightJoin: Method<[hostIds: readonly string[], addresses?: JoinAddresses], Promise<JoinPreflight>>;
-  readonly join: Method<[hostIds: readonly string[], answers?: PlanAnswers, addresses?: JoinAddresses], string>;
-}
-
-export function joinWith(planJoin: PlanJoin): JoinMethods {
+export function joinWith(planJoin: PlanJoin): Features['join'] {
   const prepare = (
     fleet: Fleet,
     clusterId: string,
     hostIds: readonly string[],
     addresses?: JoinAddresses,
+    nodeIds?: JoinNodeIds,
   ): Promise<PreparedJoin> =>
     planJoin(
       fleet,
       clusterId,
       [...new Set(hostIds)].map((id) => fleet.host(id)),
       addresses,
+      nodeIds,
     );
   return {
     async preflightJoin({ fleet }, clusterId, hostIds, addresses) {
@@ -105,7 +103,7 @@ export function joinWith(planJoin: PlanJoin): JoinMethods {
       const checks = [...checkListedHosts(fleet, clusterId, hostIds), ...plan.checks];
       return { checks, places, apart, procedure: { ...plan, checks } };
     },
-    join(context, clusterId, hostIds, answers, addresses) {
+    join(context, clusterId, hostIds, answers, addresses, nodeIds) {
       const { fleet } = context;
       const { name } = fleet.cluster(clusterId);
       const names = hostIds.map((id) => fleet.host(id).entry.name);
@@ -114,7 +112,7 @@ export function joinWith(planJoin: PlanJoin): JoinMethods {
       const [refusal] = checkListedHosts(fleet, clusterId, hostIds);
       if (refusal !== undefined) throw new Error(refusal.detail);
       const operation = { kind: 'join', title, result, clusterId, hostIds } as const;
-      return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds, addresses), answers);
+      return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds, addresses, nodeIds), answers);
     },
   };
 }

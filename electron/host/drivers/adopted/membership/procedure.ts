@@ -89,7 +89,7 @@ export function prepareProcedure({ health, steps: own, ...parts }: ProcedurePart
 }
 
 /** The plan is made again before it runs, and may then ask for something that the administrator has not seen. */
-function findRefusal({ checks, confirmations, passwords }: ProcedurePlan, answers: PlanAnswers): string | null {
+export function findRefusal({ checks, confirmations, passwords }: ProcedurePlan, answers: PlanAnswers): string | null {
   const reasons = [
     ...checks.filter(({ state }) => state === 'fail').map(({ detail, title }) => `${title}: ${detail}`),
     ...confirmations

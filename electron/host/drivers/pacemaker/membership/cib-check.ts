@@ -13,7 +13,7 @@ import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 
 type Host = Pick<TrialHost, 'name' | 'shell'>;
 
-async function listCibs(host: Host): Promise<CibCopy[]> {
+export async function listCibs(host: Host): Promise<CibCopy[]> {
   const copies = readCibCopies(await host.shell(LIST_CIBS_SHELL, 60_000));
   if (!copies.ok) throw new Error(`${host.name}: ${copies.error}`);
   return copies.value;

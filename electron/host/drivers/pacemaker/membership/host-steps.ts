@@ -51,9 +51,9 @@ const setBootScript = (enabled: readonly string[]): string =>
   `set_boot disable ${STACK_UNITS.filter((unit) => !enabled.includes(unit)).join(' ')} && set_boot enable ${quoteAll(enabled)}`;
 
 /** `enabled`: the units that start at boot there now. */
-export function clearHostSteps(host: TrialHost, enabled: readonly string[]): HostStep[] {
+export function clearHostSteps(host: TrialHost, enabled: readonly string[], label = 'before-join'): HostStep[] {
   const { name } = host;
-  const backup = backupStep(host, 'before-join', [CIB_DIRECTORY, ...CLUSTER_FILES]);
+  const backup = backupStep(host, label, [CIB_DIRECTORY, ...CLUSTER_FILES]);
   const undo: HostAction = {
     id: `restore-${name}`,
     title: `Restore the files and boot settings of ${name}, and leave its cluster services stopped`,

@@ -14,7 +14,7 @@ export const CONF_FILE = '/etc/corosync/corosync.conf';
 const listHosts = (hosts: readonly TrialHost[]): string => hosts.map(({ name }) => name).join(', ');
 
 /** Lets every task end before it rejects, so that no command still runs when the rollback begins. */
-async function runAll<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
+export async function runAll<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
   const results = await Promise.allSettled(tasks);
   const failures = results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : []));
   if (failures.length > 0) throw new Error(failures.join('\n'));

@@ -1,0 +1,106 @@
+/** Builds a cluster from a drawn corosync.conf: its driver creates it, and the usual procedures complete it. */
+import { listed } from '../../../agent/core/conf/named-node.ts';
+import { fullSentence } from '../../../agent/core/procedure.ts';
+import type { BuildRequest, PlanAnswers, ProcedurePlan } from '../api.ts';
+import { author } from '../author.ts';
+import { runReading } from '../command-scope.ts';
+import { findRefusal, NO_ANSWERS, prepareProcedure } from '../drivers/adopted/membership/procedure.ts';
+import type { PreparedProcedure } from '../drivers/adopted/membership/procedure.ts';
+import { requireFeature } from '../drivers/capabilities.ts';
+import type { Design } from '../drivers/creation.ts';
+import type { DriverContext } from '../drivers/driver.ts';
+import { driverOfTarget } from '../drivers/pick-driver.ts';
+import type { Running } from '../operations.ts';
+import { HOW_TO_CONTINUE } from '../operations/kinds.ts';
+import { NewCluster } from './cluster-steps.ts';
+import { nameBuild, readDesign, testDrawnLinks } from './design.ts';
+
+interface PreparedBuild extends PreparedProcedure {
+  /** Missing when a check has failed before the steps could be planned. */
+  readonly design?: Design;
+  readonly firstHostId?: string;
+}
+
+async function prepareBuild(
+  context: DriverContext,
+  hostIds: readonly string[],
+  request: BuildRequest,
+  running: Design['running'],
+): Promise<PreparedBuild> {
+  const read = await readDesign(context, hostIds, request);
+  if (read.design === null) return prepareProcedure({ tool: null, checks: read.checks, steps: [] });
+  const design = { ...read.design, running };
+  const { clusterName, nodes, target } = design;
+  const planCreation = requireFeature(driverOfTarget(target, nodes[0].link.simulated), 'creation', () => clusterName);
+  const [{ checks = [], first, joins, lastSteps = [], notes = [], steps, ...parts }, ofLinks] = await Promise.all([
+    planCreation(context, design),
+    testDrawnLinks(design),
+  ]);
+  const cluster = new NewCluster(context, design, first);
+  const isResumed = nodes.some(({ isMember }) => isMember);
+  const procedure = prepareProcedure({
+    ...parts,
+    checks: [...read.checks, ...checks, ...ofLinks],
+    notes: [...(isResumed ? [`This continues the unfinished build of ${clusterName}.`] : []), ...notes],
+    steps: [
+      ...steps,
+      cluster.findStep(),
+      ...joins.map((join) => cluster.joinStep(join)),
+      ...(target === 'pacemaker' ? [] : [cluster.applyStep()]),
+      ...lastSteps,
+      { ...cluster.verifyStep(), commits: true },
+    ],
+  });
+  return { ...procedure, design, firstHostId: first.link.id };
+}
+
+const notRunning = (): never => {
+  throw new Error('The build has not started.');
+};
+
+export async function planBuild(
+  context: DriverContext,
+  hostIds: readonly string[],
+  request: BuildRequest,
+): Promise<ProcedurePlan> {
+  return (await prepareBuild(context, hostIds, request, notRunning)).plan;
+}
+
+/** A refused build leaves no record, because the record of a failed one permits the next to continue on a cluster. */
+export async function buildCluster(
+  context: DriverContext,
+  hostIds: readonly string[],
+  request: BuildRequest,
+  answers: PlanAnswers = NO_ANSWERS,
+): Promise<string> {
+  let started: Running | undefined;
+  const prepared = await runReading(() => prepareBuild(context, hostIds, request, () => started ?? notRunning()));
+  const { design, firstHostId, plan, run } = prepared;
+  const refusal = findRefusal(plan, answers);
+  if (refusal !== null || design === undefined || firstHostId === undefined) throw new Error(refusal ?? '');
+  const { clusterName, nodes } = design;
+  const operation = {
+    kind: 'create',
+    title: nameBuild(clusterName),
+    result: `The cluster ${clusterName} is running on ${listed(nodes.map(({ name }) => name))}.`,
+    cancellable: true,
+    // The joins lock the other hosts.
+    locks: [firstHostId],
+    hostIds,
+  } as const;
+  return context.operations.start(operation, async (running) => {
+    started = running;
+    const { addToResult, signal, step } = running;
+    try {
+      await run({ onStep: step, signal, author: author(), onOutcome: addToResult }, answers);
+    } catch (error) {
+      await Promise.allSettled(nodes.map(({ link }) => link.reread()));
+      const members = nodes.flatMap(({ link, name }) => (link.engine === null ? [] : name));
+      const state =
+        members.length === 0
+          ? 'No cluster was created. Installed packages remain.'
+          : `The unfinished cluster remains on ${listed(members)}. ${HOW_TO_CONTINUE}`;
+      throw new Error(`${fullSentence(error)} ${state}`, { cause: error });
+    }
+  });
+}
