@@ -168,7 +168,7 @@ describe('pvecm create', () => {
     assert.match(refusal(linksTo('192.0.2.1', '192.0.2.1')), /same address/);
   });
 
-  test('refuses a host that is not ready, and warns of a name in use', () => {
+  test('refuses a host that is not ready', () => {
     assert.match(refusal({}, { isMounted: false }), /not mounted/);
     assert.match(refusal({}, { version: '5.4-3' }), /Corosync 2/);
     assert.match(refusal({}, { resolved: new Map() }), /host name pve1 does not resolve/);

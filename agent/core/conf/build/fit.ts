@@ -76,9 +76,10 @@ export function fitToHosts(drawn: string, hosts: readonly (BuildHost | null)[], 
   const links = linksOf(drawn);
   const networks = assignNetworks(placed, links);
   for (const [link, network] of [...networks].sort(([a], [b]) => a - b)) {
+    if (placed.every((node) => findOwnOn(node, link) !== undefined)) continue;
     for (const [position, node] of placed.entries()) {
       const { address = '' } = network[position] ?? {};
-      if (findOwnOn(node, link) !== undefined || address === '') continue;
+      if (address === '' || isOnNetwork(findOwnOn(node, link)?.address ?? '', network)) continue;
       const written = addressOn(node, link);
       correct(
         withSetting(text, nodeSetting(node.index, `ring${link}_addr`), address),
