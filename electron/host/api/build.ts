@@ -1,6 +1,7 @@
 /** Types for building a new cluster from a drawn corosync.conf. */
 import type { ClusterKind } from '../../../agent/core/conf/build/check-design.ts';
 import type { BuildHost } from '../../../agent/core/conf/build/hosts.ts';
+import type { FenceDeviceRequest } from '../../../agent/core/pacemaker/fencing/store-devices.ts';
 import type { PlanAnswers, ProcedurePlan } from './membership.ts';
 
 export interface BuildRequest extends ClusterKind {
@@ -8,6 +9,10 @@ export interface BuildRequest extends ClusterKind {
   readonly text: string;
   /** Only Pacemaker can do without. */
   readonly startsAtBoot: boolean;
+  /** Only for Pacemaker. It has passwords. */
+  readonly fencing?: FenceDeviceRequest | undefined;
+  /** The server of the drawn QDevice, if it is a host of the app. Any other is added afterwards, with `addQDevice`. */
+  readonly qdeviceHostId?: string | undefined;
 }
 
 /** `hostIds` are in the order of the nodelist. */

@@ -14,6 +14,7 @@ import type { Running } from '../operations.ts';
 import { HOW_TO_CONTINUE } from '../operations/kinds.ts';
 import { NewCluster } from './cluster-steps.ts';
 import { nameBuild, readDesign, testDrawnLinks } from './design.ts';
+import { planDrawnQDevice } from './qdevice.ts';
 
 interface PreparedBuild extends PreparedProcedure {
   /** Missing when a check has failed before the steps could be planned. */
@@ -31,24 +32,26 @@ async function prepareBuild(
   if (read.design === null) return prepareProcedure({ tool: null, checks: read.checks, steps: [] });
   const design = { ...read.design, running };
   const { clusterName, nodes, target } = design;
-  const planCreation = requireFeature(driverOfTarget(target, nodes[0].link.simulated), 'creation', () => clusterName);
-  const [{ checks = [], first, joins, lastSteps = [], notes = [], steps, ...parts }, ofLinks] = await Promise.all([
-    planCreation(context, design),
-    testDrawnLinks(design),
-  ]);
+  const driver = driverOfTarget(target, nodes[0].link.simulated);
+  const planCreation = requireFeature(driver, 'creation', () => clusterName);
+  const [creation, ofLinks] = await Promise.all([planCreation(context, design), testDrawnLinks(design)]);
+  const { checks = [], confirmations = [], first, joins, lastSteps = [], notes = [], steps, ...parts } = creation;
+  const qdevice = planDrawnQDevice(context, design, driver);
   const cluster = new NewCluster(context, design, first);
   const isResumed = nodes.some(({ isMember }) => isMember);
   const procedure = prepareProcedure({
     ...parts,
-    checks: [...read.checks, ...checks, ...ofLinks],
-    notes: [...(isResumed ? [`This continues the unfinished build of ${clusterName}.`] : []), ...notes],
+    checks: [...read.checks, ...checks, ...ofLinks, ...qdevice.checks],
+    confirmations: [...confirmations, ...qdevice.confirmations],
+    notes: [...(isResumed ? [`This continues the unfinished build of ${clusterName}.`] : []), ...notes, ...qdevice.notes],
     steps: [
       ...steps,
       cluster.findStep(),
       ...joins.map((join) => cluster.joinStep(join)),
       ...(target === 'pacemaker' ? [] : [cluster.applyStep()]),
+      ...(qdevice.server === null ? [] : [cluster.qdeviceStep(qdevice.server)]),
       ...lastSteps,
-      { ...cluster.verifyStep(), commits: true },
+      { ...cluster.verifyStep(), commits: true, outcome: () => qdevice.pending },
     ],
   });
   return { ...procedure, design, firstHostId: first.link.id };

@@ -1,4 +1,4 @@
-/** The steps of a build that change the new cluster. They run the joins and the apply of its driver, as operations of their own. */
+/** The steps of a build that change the new cluster. They run the procedures of its driver, as operations of their own. */
 import { factsOfKind } from '../../../agent/core/conf/build/check-design.ts';
 import { withVersionOf } from '../../../agent/core/conf/edits.ts';
 import { deviceOf, plannedChanges, removeKey, withoutDevice } from '../../../agent/core/conf/index.ts';
@@ -11,6 +11,7 @@ import { checkGate } from '../drivers/check-gate.ts';
 import type { Creation, Design, DesignedNode } from '../drivers/creation.ts';
 import type { ClusterDriver, DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import type { RemoteHost } from '../fleet/remote-host.ts';
 
 const SEEN_MS = 60_000;
 const CONFIRM_MS = 300_000;
@@ -102,6 +103,29 @@ export class NewCluster {
           throw error;
         }
         await context.operations.wait(operation);
+        context.operations.dismiss(operation);
+      },
+    };
+  }
+
+  /** The administrator has drawn the QDevice and has agreed to its packages, which answers the questions of its own plan. */
+  qdeviceStep({ entry, id: hostId }: RemoteHost): HostStep {
+    const server = { hostId, drawn: this.#design.drawn };
+    return {
+      id: 'qdevice',
+      title: `Add the QDevice on ${entry.name}`,
+      where: entry.name,
+      command: null,
+      run: async (step) => {
+        const context = this.#context;
+        const voters = context.fleet.cluster(this.id).quorum.witness?.members.filter(({ votes }) => votes);
+        if (voters?.length === this.#design.nodes.length) return step.log('The QDevice is voting already.');
+        const { addQDevice, planQDevice } = requireFeature(this.#driver, 'qdevice', () => this.#design.clusterName);
+        await this.#checkGate();
+        const { procedure } = await runReading(() => planQDevice(context, this.id, server));
+        const answers = { confirmed: procedure?.confirmations.map(({ id }) => id) ?? [], passwords: {} };
+        const operation = await addQDevice(context, this.id, server, answers);
+        await this.#awaitSteps(operation, step);
         context.operations.dismiss(operation);
       },
     };

@@ -52,7 +52,7 @@ export async function readDesign(
   request: BuildRequest,
 ): Promise<{ readonly checks: Check[]; readonly design: Omit<Design, 'running'> | null }> {
   const { fleet } = context;
-  refuseMixing(hostIds);
+  refuseMixing(hostIds.concat(request.qdeviceHostId ?? []));
   const { target } = request;
   const drawn = completeDesign(request.text, target);
   const { nodelist, totem } = model(parse(drawn));
@@ -87,7 +87,7 @@ export async function readDesign(
   if (first === undefined || checks.some(({ state }) => state === 'fail')) return { checks, design: null };
   const text = deviceOf(drawn) === null ? drawn : withoutQDevice(drawn, factsOfKind(request));
   const engine = target === 'agent' ? request.engine : 'corosync';
-  return { checks, design: { ...request, engine, text, clusterName, nodes: [first, ...others] } };
+  return { checks, design: { ...request, engine, text, drawn, clusterName, nodes: [first, ...others] } };
 }
 
 /** Sends packets on every drawn link. A member's Corosync has the ports, and each join tests its own paths. */

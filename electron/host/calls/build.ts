@@ -4,7 +4,7 @@ import { buildCluster, planBuild } from '../build/build.ts';
 import { describeHost } from '../build/describe-host.ts';
 import { starts, type Calls } from './call.ts';
 import { answers } from './membership.ts';
-import { confText, engine, id, TOO_MANY_NODES } from './schemas.ts';
+import { confText, engine, fenceDeviceRequest, id, TOO_MANY_NODES } from './schemas.ts';
 
 const hostIds = z.array(id).min(1, 'Select at least one host.').max(64, TOO_MANY_NODES);
 
@@ -13,6 +13,8 @@ const request = z.object({
   target: z.enum(['proxmox', 'pacemaker', 'agent']),
   engine,
   startsAtBoot: z.boolean(),
+  fencing: fenceDeviceRequest.optional(),
+  qdeviceHostId: id.optional(),
 });
 
 export const buildCalls = {
@@ -28,7 +30,7 @@ export const buildCalls = {
   },
   buildCluster: {
     input: z.tuple([hostIds, request, answers]),
-    permission: (ids) => ({ action: 'create-cluster', hostIds: ids }),
+    permission: (ids, { qdeviceHostId }) => ({ action: 'create-cluster', hostIds: ids.concat(qdeviceHostId ?? []) }),
     run: starts(buildCluster),
   },
 } satisfies Partial<Calls>;

@@ -19,6 +19,7 @@ export interface DesignedNode {
 export interface Design extends BuildRequest {
   /** The drawn file without its QDevice, which is added to the running cluster. */
   readonly text: string;
+  readonly drawn: string;
   readonly clusterName: string;
   readonly nodes: readonly [DesignedNode, ...DesignedNode[]];
   /** Only a step may call this. */

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { X } from '@lucide/vue';
 import { computed, reactive } from 'vue';
-import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { deviceOf, model, parse } from '../../../../agent/core/conf/index.ts';
 import type { ClusterView } from '../../../../electron/host/api.ts';
 import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import { useDrawer } from '../../../shared/stores/drawer.ts';
@@ -31,6 +31,12 @@ const build = computed(() => {
   return last;
 });
 const design = computed(() => local.documents.findLast(({ text }) => model(parse(text)).totem.clusterName === cluster.name));
+/** The drawn QDevice, while the cluster lacks it. */
+const pending = computed(() => {
+  const drawn = design.value?.text ?? '';
+  const device = cluster.quorum.witness === undefined ? deviceOf(drawn) : null;
+  return device && { host: device.host, note: '', drawn };
+});
 const drill = computed(() => proposeDrill(cluster));
 const offersFencing = computed(() => cluster.adopted === null && cluster.engine === 'corosync');
 </script>
@@ -49,8 +55,21 @@ const closed = reactive(new Set<string>());
       <IconButton v-if="build.state !== 'running'" label="Close" :icon="X" @click="closed.add(build.id)" />
     </header>
     <Loading v-if="build.state === 'running'" :text="stepLine(build)" />
+    <template v-else-if="build.state === 'done' && pending !== null">
+      <p>{{ cluster.name }} is running, but still needs its QDevice on {{ pending.host }}.</p>
+      <div>
+        <GuardedButton
+          variant="primary"
+          :why="whyNotNow('add-qdevice', cluster.id)"
+          data-testid="build-qdevice"
+          @click="pending && dialogs.open({ kind: 'add-qdevice', clusterId: cluster.id, typed: pending })"
+        >
+          Add the QDevice…
+        </GuardedButton>
+      </div>
+    </template>
     <template v-else-if="build.state === 'done'">
-      <p>{{ build.result }} {{ drill?.purpose }}</p>
+      <p>{{ cluster.name }} is running. {{ drill?.purpose }}</p>
       <div class="row-2 wraps">
         <GuardedButton
           v-if="drill !== null"

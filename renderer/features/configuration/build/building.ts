@@ -1,13 +1,14 @@
 /** The hosts that stand on the nodes of the open files. A file whose nodes have the names of their hosts needs none of this state. */
 import { defineStore } from 'pinia';
 import { computed, shallowReactive } from 'vue';
+import { factsOfKind } from '../../../../agent/core/conf/build/check-design.ts';
 import { draftFromHosts } from '../../../../agent/core/conf/build/draft.ts';
 import { fitToHosts, type Fit } from '../../../../agent/core/conf/build/fit.ts';
 import type { BuildHost } from '../../../../agent/core/conf/build/hosts.ts';
 import { model, namesToResolve, parse, setValue, type ConfNode } from '../../../../agent/core/conf/index.ts';
 import type { ConfTarget } from '../../../../agent/core/conf/new-file.ts';
 import { withProposedNode } from '../../../../agent/core/conf/node-edits.ts';
-import { factsOfKind } from '../../../../agent/core/conf/build/check-design.ts';
+import { withQDeviceHost } from '../../../../agent/core/conf/qdevice-edits.ts';
 import type { HostView } from '../../../../electron/host/api.ts';
 import { backend } from '../../../shared/connection/backend.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
@@ -147,6 +148,19 @@ export const useBuilding = defineStore('building', () => {
     return lastDrop;
   }
 
+  /** The host of the app that the drawn QDevice names. */
+  function findQDeviceHost(document: LocalDocument): HostView | null {
+    const placed = listPlaced(document);
+    const others = fleet.hosts.filter((host) => host.connection.kind === 'connected' && !placed.includes(host));
+    return findHostNamed(others, [confOf(document).quorum.device?.host ?? null]);
+  }
+
+  function setQDeviceHost(document: LocalDocument, address: string): string | null {
+    const edited = withQDeviceHost(document.text, address);
+    if (edited.ok) edit(document, edited.value);
+    return edited.ok ? null : edited.error;
+  }
+
   const isOffered = (document: LocalDocument): boolean => listCandidates(document).length > 0;
 
   return {
@@ -155,6 +169,8 @@ export const useBuilding = defineStore('building', () => {
     targetOf,
     fitOf,
     place,
+    findQDeviceHost,
+    setQDeviceHost,
     isOffered,
     findOffered: (id: string): LocalDocument | null => [find(id)].find((found) => found !== null && isOffered(found)) ?? null,
     isPlaced: (document: LocalDocument): boolean => listPlaced(document).length > 0 && !listPlaced(document).includes(null),

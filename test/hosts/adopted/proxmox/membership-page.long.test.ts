@@ -71,6 +71,7 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     await at('build-cluster').click();
     const dialog = at('build-dialog');
     await dialog.getByLabel('Cluster name').fill('virt');
+    await at('build-review').click();
     await dialog.getByRole('button', { name: /steps with pvecm/ }).click();
     await dialog.getByText(`pvecm create virt --link0 ${hosts.address('hp1')}`).waitFor();
     await inAllLooks(view, 'pvecm-create');

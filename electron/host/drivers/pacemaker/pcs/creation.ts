@@ -7,6 +7,9 @@ import { commandStep, failOn, type HostStep } from '../../adopted/membership/pro
 import { firstMissing, until } from '../../adopted/wait.ts';
 import type { Design } from '../../creation.ts';
 import type { Features } from '../../driver.ts';
+import { queryCib } from '../fence-devices/cib-steps.ts';
+import { planFenceDevices, type PlannedFencing } from '../fence-devices/plan-devices.ts';
+import { readPresentFencing } from '../fence-devices/present-fencing.ts';
 import { clearHostSteps, scriptStep } from '../membership/host-steps.ts';
 import { checkVersions } from './checks.ts';
 import { inspectFoundingHost, planStackInstallation, type FoundingHost } from './creation-hosts.ts';
@@ -95,31 +98,59 @@ function waitForPacemaker({ host }: FoundingHost, names: readonly string[]): Hos
   };
 }
 
+const NO_FENCING: PlannedFencing = {
+  checks: [
+    {
+      id: 'fencing',
+      title: 'No fence device',
+      state: 'warn',
+      detail: 'Fencing stays enabled, so Pacemaker starts no resource until you set it up.',
+    },
+  ],
+  confirmations: [],
+  notes: [],
+  prepare: [],
+  configure: [],
+};
+
 export const planPcsCreation: Features['creation'] = async (_context, design) => {
-  const [first, ...later] = design.nodes;
-  const names = design.nodes.map(({ name }) => name);
+  const { nodes } = design;
+  const [first, ...later] = nodes;
+  const names = nodes.map(({ name }) => name);
   const [leader, ...others] = await Promise.all([
     inspectFoundingHost(first, names),
     ...later.map((node) => inspectFoundingHost(node, [])),
   ]);
   const founding = [leader, ...others];
-  const online = waitForPacemaker(leader, names);
+  const hosts = founding.map(({ host }) => host);
   // An interrupted build whose cluster does not run yet has nothing to keep, and starts over.
-  if (founding.every(({ node, running }) => node.isMember && running.includes('pacemaker')))
-    return { tool: 'pcs', first, steps: [online], joins: [] };
+  const isRunning = founding.every(({ node, running }) => node.isMember && running.includes('pacemaker'));
+  const present = isRunning ? readPresentFencing(await queryCib(leader.host), nodes) : undefined;
+  const [installation, fencing] = await Promise.all([
+    planStackInstallation(founding),
+    design.fencing === undefined ? NO_FENCING : planFenceDevices(hosts, design.fencing, present),
+  ]);
+  const installs = installation.steps.length + fencing.confirmations.length > 0;
+  const shared = {
+    tool: 'pcs',
+    confirmations: installs ? [{ id: 'install', text: `Install the missing packages on ${listed(names)}` }] : [],
+    notes: fencing.notes,
+    first,
+    joins: [],
+    lastSteps: fencing.configure,
+  } as const;
+  const online = waitForPacemaker(leader, names);
+  if (isRunning) return { ...shared, checks: fencing.checks, steps: [...fencing.prepare, online] };
 
-  const installation = await planStackInstallation(founding);
   const trust = planTrust({ members: [leader], joining: others });
-  const withPackages = installation.steps.map(({ where }) => where);
   const taken = failOn(
     'free',
     'The hosts have no other cluster',
     founding.map(({ whyTaken }) => whyTaken),
   );
   return {
-    tool: 'pcs',
-    checks: [...taken, ...checkVersions(founding), ...installation.checks, ...trust.checks],
-    confirmations: withPackages.map((where) => ({ id: 'install', text: `Install the missing packages on ${where}` })),
+    ...shared,
+    checks: [...taken, ...checkVersions(founding), ...installation.checks, ...trust.checks, ...fencing.checks],
     passwords: trust.passwords,
     losses: [
       `Existing Corosync and Pacemaker files, such as Debian's example cluster, are moved to ${BACKUP_DIRECTORY}.`,
@@ -127,14 +158,13 @@ export const planPcsCreation: Features['creation'] = async (_context, design) =>
         ? []
         : ['hacluster gets no password. The pcsd web UI and a manual "pcs host auth" need "passwd hacluster" first.']),
     ],
-    first,
     steps: [
       ...installation.steps,
+      ...fencing.prepare,
       ...founding.flatMap(listClearSteps),
       ...trust.steps,
       ...listSetupSteps(design, leader, founding),
       online,
     ],
-    joins: [],
   };
 };
