@@ -29,7 +29,7 @@ import { PowerSwitch } from './power-switch.ts';
 import { LOG_ALL_STOPPED } from './resource-log.ts';
 import type { PcsShape } from './shape.ts';
 
-const PACKAGES = [
+export const PACKAGES = [
   'pcs',
   'pacemaker',
   'pacemaker-cli-utils',
@@ -79,7 +79,7 @@ rm /var/lib/pcsd/known-hosts
 sed -i /cluster_uuid/d /etc/corosync/corosync.conf`;
 
 /** Each of pcsd's ten workers takes a second of processor time at every start. With a single one, some requests hang for a minute. */
-const FEWER_WORKERS = 'PCSD_WORKER_COUNT=3\n';
+export const FEWER_WORKERS = 'PCSD_WORKER_COUNT=3\n';
 
 /** pcsd and Debian's example cluster would take most of the time that a host has for its first boot. They stay enabled. */
 async function bootWithoutServices(host: Host): Promise<void> {

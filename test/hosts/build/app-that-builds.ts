@@ -1,0 +1,83 @@
+/** The app on hosts that are in no cluster yet, with what the tests of a build share. */
+import assert from 'node:assert/strict';
+import { until as poll } from '../../../agent/os/wait.ts';
+import type { BuildRequest, OperationView } from '../../../electron/host/api.ts';
+import { AppOnCluster } from '../../node/app-on-cluster.ts';
+import { until } from '../../node/lab-nodes.ts';
+import { agreeTo, listFailures } from '../adopted/proxmox/procedures-on-pve.ts';
+import type { HostLab } from '../lab/host-lab.ts';
+import type { Host } from '../lab/host.ts';
+
+export const NAME = 'fresh';
+export const BUILD_MS = 1_800_000;
+
+export class AppThatBuilds extends AppOnCluster {
+  readonly #lab: HostLab;
+
+  constructor(lab: HostLab, remove = () => lab.down()) {
+    const path = (name: string, file: string): string => lab.hosts.find((host) => host.name === name)?.path(file) ?? '';
+    super({ path, remove, paths: { knownHosts: lab.knownHostsFile } }, NAME);
+    this.#lab = lab;
+  }
+
+  /** Resolves to their IDs. */
+  async addHosts(hosts: readonly Host[]): Promise<string[]> {
+    const { identityFile } = this.#lab;
+    for (const { address, name } of hosts)
+      await this.app.api.addHost({ name, address, port: 22, user: 'root', identityFile });
+    await this.#waitForHosts();
+    return hosts.map(({ name }) => this.app.snapshot().hosts.find(({ host }) => host.name === name)?.id ?? '');
+  }
+
+  async #waitForHosts(): Promise<void> {
+    await until('the hosts', 180_000, () =>
+      this.app.snapshot().hosts.every(({ agent, connection }) => connection.kind === 'connected' && agent.kind !== 'unknown'),
+    );
+  }
+
+  get lastBuild(): OperationView {
+    return this.app.snapshot().operations.findLast(({ kind }) => kind === 'create') ?? assert.fail('there is no build');
+  }
+
+  async start(hostIds: readonly string[], request: BuildRequest): Promise<string> {
+    const api = this.app.guardedApi();
+    // After a kill, the hosts may still be carrying out the last command.
+    let failures = '';
+    const plan = await until('a plan without failures', 300_000, async () => {
+      const made = await api.planBuild(hostIds, request);
+      if (listFailures(made) !== failures) console.log(`# ${(failures = listFailures(made))}`);
+      return failures === '' && made;
+    });
+    return (await api.buildCluster(hostIds, request, agreeTo(plan))).operation;
+  }
+
+  /**
+   * Kills the app after each step whose ID matches `INTERRUPTIONS`, or else after `usualStep`. The app then starts again, and builds
+   * again on what the last attempt has left.
+   */
+  async buildWithKills(hostIds: readonly string[], request: BuildRequest, usualStep: string): Promise<void> {
+    const pattern = new RegExp(process.env['INTERRUPTIONS'] ?? `^${usualStep}$`);
+    const killed = new Set<string>();
+    for (;;) {
+      await this.start(hostIds, request);
+      const findStep = () =>
+        this.lastBuild.steps.find(({ id, state }) => state === 'done' && pattern.test(id) && !killed.has(id));
+      await waitFor(() => this.lastBuild.state !== 'running' || findStep() !== undefined);
+      if (this.lastBuild.state !== 'running') break;
+      const { id } = findStep() ?? assert.fail();
+      this.app.close();
+      killed.add(id);
+      console.log(`# killed after ${id}`);
+      this.reopen();
+      await this.#waitForHosts();
+      const { error } = await this.ended(this.lastBuild.id);
+      assert.match(error ?? '', /"Build cluster…" again/);
+    }
+    assert.equal(this.lastBuild.error, null, JSON.stringify(this.lastBuild.steps, null, 1));
+    assert.notEqual(killed.size, 0);
+  }
+}
+
+async function waitFor(isThere: () => boolean): Promise<void> {
+  assert.ok(await poll(isThere, BUILD_MS, 20));
+}
