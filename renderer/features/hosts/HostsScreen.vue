@@ -1,10 +1,11 @@
 <script setup lang="ts">
-import { Import, Plus, SearchX, Server } from '@lucide/vue';
+import { Import, Plus, Rotate3d, SearchX, Server } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { HostView } from '../../../electron/host/api.ts';
 import TryDemo from '../demo/TryDemo.vue';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { needsUser, useFleet } from '../../shared/stores/fleet.ts';
+import { canBuild, startDesign } from '../../shared/ui/build-entry.ts';
 import Button from '../../shared/ui/Button.vue';
 import EmptyState from '../../shared/ui/EmptyState.vue';
 import ScreenFrame from '../../shared/ui/ScreenFrame.vue';
@@ -63,6 +64,7 @@ const subtitle = computed(() => {
   <ScreenFrame title="Hosts" :subtitle="subtitle">
     <template v-if="fleet.hosts.length > 0" #actions>
       <TryDemo />
+      <Button v-if="canBuild()" :icon="Rotate3d" @click="startDesign()">Build a cluster</Button>
       <Button :icon="Import" data-testid="import-hosts" @click="dialogs.open({ kind: 'import-hosts' })">Import…</Button>
       <Button variant="primary" :icon="Plus" data-testid="add-host" @click="dialogs.open({ kind: 'add-host' })">
         Add a host

@@ -26,7 +26,7 @@ export class BuildingUser {
 
   async addHost({ address }: Host, identityFile: string): Promise<void> {
     const { page } = this.#view;
-    await this.#at('connect-cluster').or(page.getByRole('button', { name: /^Add (a )?host/ })).first().click();
+    await this.#at('connect-cluster').or(this.#at('add-host')).click();
     const dialog = this.#at('add-host-dialog');
     await dialog.getByLabel('Address').fill(address);
     await dialog.getByLabel('Private key (optional)').fill(identityFile);

@@ -2,7 +2,7 @@
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { listMemberIds } from '../../../../../agent/core/health/observation/host-state.ts';
 import { quoteAll } from '../../../../../agent/core/shell-word.ts';
-import { BACKUP_DIRECTORY } from '../../adopted/membership/backup.ts';
+import { BACKUP_DIRECTORY, backupWithUndo } from '../../adopted/membership/backup.ts';
 import { commandStep, failOn, type HostStep } from '../../adopted/membership/procedure.ts';
 import { firstMissing, until } from '../../adopted/wait.ts';
 import type { Design } from '../../creation.ts';
@@ -13,7 +13,7 @@ import { readPresentFencing } from '../fence-devices/present-fencing.ts';
 import { clearHostSteps, scriptStep } from '../membership/host-steps.ts';
 import { checkVersions } from './checks.ts';
 import { inspectFoundingHost, planStackInstallation, type FoundingHost } from './creation-hosts.ts';
-import { backupWithUndo, commandOnEach, CONF_FILE, PCS_MS, scriptOnEach, withAdvice } from './steps.ts';
+import { commandOnEach, CONF_FILE, PCS_MS, scriptOnEach, withAdvice } from './steps.ts';
 import { planTrust } from './trust.ts';
 
 const PCSD_FILES = ['/var/lib/pcsd/known-hosts', '/var/lib/pcsd/pcs_settings.conf', '/var/lib/pcsd/pcs_users.conf'];
