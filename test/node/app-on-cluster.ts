@@ -11,7 +11,10 @@ import { until } from './lab-nodes.ts';
 export const LOCAL_CONF = 'etc/corosync/corosync.conf';
 
 /** The hosts may be namespaces or containers. */
-type Hosts = Pick<CorosyncHosts, 'path' | 'remove'> & { readonly paths: { readonly knownHosts: string } };
+type Hosts = Pick<CorosyncHosts, 'path' | 'remove'> & {
+  /** `bundle`: the agent that the app installs. */
+  readonly paths: { readonly knownHosts: string; readonly bundle?: string | undefined };
+};
 
 export class AppOnCluster {
   app: HostApp;
@@ -34,7 +37,7 @@ export class AppOnCluster {
       settingsDirectory: this.#settings,
       knownHostsFile: this.#hosts.paths.knownHosts,
       lab: null,
-      bundleDirectory: join(this.#settings, 'no-bundle'),
+      bundleDirectory: this.#hosts.paths.bundle ?? join(this.#settings, 'no-bundle'),
       shell: 'browser',
     });
   }

@@ -35,7 +35,14 @@ export function renameServer(cluster: SimulatedCluster, from: string, to: string
 
 /** The guests of the node leave with it. `conf`: the file of the other nodes; null if they no longer list it. */
 export function separateServer(cluster: SimulatedCluster, name: string, member: string, conf: string | null): void {
-  const cleared = { hasGuests: false, key: null, diskConf: null, sharedConf: null, runningConf: null, isWatchdogArmed: false };
+  const cleared = {
+    hasGuests: false,
+    key: null,
+    diskConf: null,
+    sharedConf: null,
+    runningConf: null,
+    isWatchdogArmed: false,
+  };
   if (conf !== null) installConf(cluster, cluster.server(member), conf);
   Object.assign(cluster.server(name), cleared);
   cluster.guests = cluster.guests.filter(({ node }) => node !== name);

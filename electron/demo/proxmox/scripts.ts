@@ -170,7 +170,13 @@ function join({ cluster, script, server }: Call, address = '', nodeId = ''): Exe
   if (!added.ok) return fail(added.error);
   const text = setConfigVersion(added.value, (versionOf(present) ?? 0) + 1);
   for (const node of [...(cluster.partitionOf(member)?.members ?? []), server])
-    Object.assign(node, { hasGuests: member.hasGuests, key: member.key, diskConf: text, sharedConf: text, runningConf: text });
+    Object.assign(node, {
+      hasGuests: member.hasGuests,
+      key: member.key,
+      diskConf: text,
+      sharedConf: text,
+      runningConf: text,
+    });
   return `successfully added node '${server.name}' to cluster.`;
 }
 

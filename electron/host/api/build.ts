@@ -22,5 +22,9 @@ export interface BuildCalls {
   /** After a build that has not finished, the plan has only the remaining steps. Changes nothing. */
   planBuild(hostIds: readonly string[], request: BuildRequest): Promise<ProcedurePlan>;
   /** Plans again, and rejects with the reason if that plan cannot run. */
-  buildCluster(hostIds: readonly string[], request: BuildRequest, answers?: PlanAnswers): Promise<{ operation: string }>;
+  buildCluster(
+    hostIds: readonly string[],
+    request: BuildRequest,
+    answers?: PlanAnswers,
+  ): Promise<{ operation: string }>;
 }

@@ -43,7 +43,11 @@ async function prepareBuild(
     ...parts,
     checks: [...read.checks, ...checks, ...ofLinks, ...qdevice.checks],
     confirmations: [...confirmations, ...qdevice.confirmations],
-    notes: [...(isResumed ? [`This continues the unfinished build of ${clusterName}.`] : []), ...notes, ...qdevice.notes],
+    notes: [
+      ...(isResumed ? [`This continues the unfinished build of ${clusterName}.`] : []),
+      ...notes,
+      ...qdevice.notes,
+    ],
     steps: [
       ...steps,
       cluster.findStep(),

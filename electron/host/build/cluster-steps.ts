@@ -162,7 +162,8 @@ export class NewCluster {
   /** The setup of a QDevice also sets two_node and expected_votes. */
   #listChanges(present: string): string[] {
     const { text } = this.#design;
-    const [before, after] = deviceOf(present) === null ? [present, text] : [withoutDeviceKeys(present), withoutDeviceKeys(text)];
+    const [before, after] =
+      deviceOf(present) === null ? [present, text] : [withoutDeviceKeys(present), withoutDeviceKeys(text)];
     return plannedChanges(before, after, factsOfKind(this.#design).dialect).flatMap(({ sentence, series }) =>
       series === 'version' ? [] : sentence,
     );
@@ -178,7 +179,8 @@ export class NewCluster {
   async #awaitSteps(operation: string, { signal }: StepContext): Promise<void> {
     const { operations } = this.#context;
     const cancel = (): void => {
-      if (operations.views().some(({ cancellable, id }) => id === operation && cancellable)) operations.cancel(operation);
+      if (operations.views().some(({ cancellable, id }) => id === operation && cancellable))
+        operations.cancel(operation);
     };
     signal?.addEventListener('abort', cancel);
     const record = await operations.wait(operation, ({ state }) => state !== 'running');

@@ -42,7 +42,9 @@ function whyTaken({ fleet }: DriverContext, { isMember, link, name }: DesignedNo
   }
   if (!isMember) return `${name} is a node of the cluster ${engine.clusterName}. Remove it from that cluster first.`;
   const strangers = engine.members.map(nameOrId).filter((member) => !names.includes(member));
-  return strangers.length === 0 ? null : `${name} is in a cluster with ${listed(strangers)}, which the file does not list.`;
+  return strangers.length === 0
+    ? null
+    : `${name} is in a cluster with ${listed(strangers)}, which the file does not list.`;
 }
 
 /** The design is null when a check has failed. */
@@ -69,7 +71,8 @@ export async function readDesign(
     return { link, name: name ?? '', nodeId: nodeId ?? 0, addresses, isMember };
   });
   const names = nodes.map(({ name }) => name);
-  const isNameTaken = nodes.every(({ isMember }) => !isMember) && fleet.clusters().some(({ name }) => name === clusterName);
+  const isNameTaken =
+    nodes.every(({ isMember }) => !isMember) && fleet.clusters().some(({ name }) => name === clusterName);
   const ofHosts = failOn(
     'hosts',
     'Hosts',

@@ -1,5 +1,8 @@
 /** The app on hosts that are in no cluster yet, with what the tests of a build share. */
 import assert from 'node:assert/strict';
+import { setValue } from '../../../agent/core/conf/index.ts';
+import { withQDevice } from '../../../agent/core/conf/qdevice-edits.ts';
+import { nodeSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import { until as poll } from '../../../agent/os/wait.ts';
 import type { BuildRequest, OperationView } from '../../../electron/host/api.ts';
 import { AppOnCluster } from '../../node/app-on-cluster.ts';
@@ -11,12 +14,31 @@ import type { Host } from '../lab/host.ts';
 export const NAME = 'fresh';
 export const BUILD_MS = 1_800_000;
 
+/** Adds to a draft what neither pcs nor pvecm would create by itself. */
+export const toDesign =
+  (qnetd: Host) =>
+  (text: string): string => {
+    const facts = { dialect: 'corosync3', hasTree: false, running: null } as const;
+    const added = withQDevice(text, { host: qnetd.address, algorithm: 'ffsplit' }, facts);
+    assert.ok(added.ok);
+    return setValue(withSetting(added.value, nodeSetting(1, 'nodeid'), '7'), 'totem', 'token', '5000');
+  };
+
+export async function assertRunsDesign(nodes: readonly Host[]): Promise<void> {
+  for (const host of nodes) {
+    const keys = await host.runOnConsole('corosync-cmapctl');
+    assert.match(keys, /^totem\.token \S+ = 5000$/m);
+    assert.match(keys, /^runtime\.members\.7\.ip .*r\(1\)/m);
+    assert.match(await host.runOnConsole('corosync-quorumtool -s'), /Total votes: +3\n[^]*Qdevice/);
+  }
+}
+
 export class AppThatBuilds extends AppOnCluster {
   readonly #lab: HostLab;
 
-  constructor(lab: HostLab, remove = () => lab.down()) {
+  constructor(lab: HostLab, remove = () => lab.down(), bundle?: string) {
     const path = (name: string, file: string): string => lab.hosts.find((host) => host.name === name)?.path(file) ?? '';
-    super({ path, remove, paths: { knownHosts: lab.knownHostsFile } }, NAME);
+    super({ path, remove, paths: { knownHosts: lab.knownHostsFile, bundle } }, NAME);
     this.#lab = lab;
   }
 
@@ -31,12 +53,19 @@ export class AppThatBuilds extends AppOnCluster {
 
   async #waitForHosts(): Promise<void> {
     await until('the hosts', 180_000, () =>
-      this.app.snapshot().hosts.every(({ agent, connection }) => connection.kind === 'connected' && agent.kind !== 'unknown'),
+      this.app
+        .snapshot()
+        .hosts.every(({ agent, connection }) => connection.kind === 'connected' && agent.kind !== 'unknown'),
     );
   }
 
   get lastBuild(): OperationView {
     return this.app.snapshot().operations.findLast(({ kind }) => kind === 'create') ?? assert.fail('there is no build');
+  }
+
+  async assertBuilt(): Promise<void> {
+    const { error, steps } = await this.ended(this.lastBuild.id, BUILD_MS);
+    assert.equal(error, null, JSON.stringify(steps, null, 1));
   }
 
   async start(hostIds: readonly string[], request: BuildRequest): Promise<string> {
@@ -62,7 +91,7 @@ export class AppThatBuilds extends AppOnCluster {
       await this.start(hostIds, request);
       const findStep = () =>
         this.lastBuild.steps.find(({ id, state }) => state === 'done' && pattern.test(id) && !killed.has(id));
-      await waitFor(() => this.lastBuild.state !== 'running' || findStep() !== undefined);
+      assert.ok(await poll(() => this.lastBuild.state !== 'running' || findStep() !== undefined, BUILD_MS, 50));
       if (this.lastBuild.state !== 'running') break;
       const { id } = findStep() ?? assert.fail();
       this.app.close();
@@ -73,11 +102,7 @@ export class AppThatBuilds extends AppOnCluster {
       const { error } = await this.ended(this.lastBuild.id);
       assert.match(error ?? '', /"Build cluster…" again/);
     }
-    assert.equal(this.lastBuild.error, null, JSON.stringify(this.lastBuild.steps, null, 1));
+    await this.assertBuilt();
     assert.notEqual(killed.size, 0);
   }
-}
-
-async function waitFor(isThere: () => boolean): Promise<void> {
-  assert.ok(await poll(isThere, BUILD_MS, 20));
 }

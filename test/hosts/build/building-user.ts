@@ -1,8 +1,10 @@
 /** What a user does on the page for every type of cluster. Counts the clicks and drags; the Tab key moves between fields. */
+import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
 import type { OpenPage } from '../../e2e/app.ts';
 import { inAllLooks } from '../../e2e/looks.ts';
 import type { Host } from '../lab/host.ts';
+import { NAME, type AppThatBuilds } from './app-that-builds.ts';
 
 export class BuildingUser {
   gestures = 0;
@@ -34,17 +36,9 @@ export class BuildingUser {
     await dialog.waitFor({ state: 'detached' });
   }
 
-  /** Drags the hosts onto an empty canvas. */
-  async drawCluster(hosts: readonly Host[]): Promise<void> {
-    await this.#view.page.getByRole('button', { name: 'Build a cluster' }).click();
+  async openCanvas(): Promise<void> {
+    await this.#view.page.getByRole('button', { name: 'Build a cluster', exact: true }).click();
     await this.#at('diagram-canvas').waitFor();
-    await inAllLooks(this.#view, 'build-empty');
-    for (const { name } of hosts) {
-      const chip = this.#view.page.getByRole('group', { name: 'Standalone hosts' }).getByRole('button').first();
-      await chip.dragTo(this.#at('diagram-canvas'), { targetPosition: { x: 60, y: 80 } });
-      await this.#at(`draft-node-${name}`).waitFor();
-    }
-    await inAllLooks(this.#view, 'build-drawn');
   }
 
   async confirmPlan(picture: string): Promise<void> {
@@ -54,5 +48,17 @@ export class BuildingUser {
     for (const box of await this.#at('plan-confirmation').all()) await box.click();
     await this.#at('build-confirm').click();
     await this.#at('build-dialog').waitFor({ state: 'detached' });
+  }
+
+  /** Runs the drill that the last screen of the build offers. */
+  async passDrill(on: AppThatBuilds): Promise<void> {
+    await this.#at('build-drill').waitFor();
+    await inAllLooks(this.#view, 'build-done');
+    await this.#at('build-drill').click();
+    await this.#at('drill-name').fill(NAME);
+    await this.#at('drill-start').click();
+    await this.#at('drill-outcome').waitFor({ timeout: 600_000 });
+    const { last } = on.cluster.drill ?? assert.fail();
+    assert.equal(last.outcome?.kind, 'passed', JSON.stringify(last));
   }
 }

@@ -7,7 +7,7 @@ import { openPage, project, type OpenPage } from '../../e2e/app.ts';
 import { inAllLooks } from '../../e2e/looks.ts';
 import { BMC_LOGIN, Bmcs } from '../bmc.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
-import { AppThatBuilds, BUILD_MS, NAME } from './app-that-builds.ts';
+import { AppThatBuilds, NAME } from './app-that-builds.ts';
 import { BuildingUser } from './building-user.ts';
 
 describe('a Pacemaker cluster from bare hosts', { skip: whyNoHosts() }, () => {
@@ -37,7 +37,13 @@ describe('a Pacemaker cluster from bare hosts', { skip: whyNoHosts() }, () => {
     const { page } = view;
     const at = (id: string) => page.getByTestId(id);
     for (const host of lab.hosts) await user.addHost(host, lab.identityFile);
-    await user.drawCluster(lab.hosts);
+    await user.openCanvas();
+    await inAllLooks(view, 'build-empty');
+    for (const { name } of lab.hosts) {
+      await at(`diagram-host-${name}`).dragTo(at('diagram-canvas'), { targetPosition: { x: 60, y: 80 } });
+      await at(`draft-node-${name}`).waitFor();
+    }
+    await inAllLooks(view, 'build-drawn');
     await at('build-cluster').click();
     await at('build-dialog').getByLabel('Cluster name').fill(NAME);
     await at('fence-username').fill(BMC_LOGIN.username);
@@ -45,17 +51,8 @@ describe('a Pacemaker cluster from bare hosts', { skip: whyNoHosts() }, () => {
     for (const host of lab.hosts) await at(`fence-${host.name}:ip`).fill(bmcs.addressOf(host));
     await inAllLooks(view, 'build-form');
     await user.confirmPlan('build-plan');
-    const { error, steps } = await on.ended(on.lastBuild.id, BUILD_MS);
-    assert.equal(error, null, JSON.stringify(steps, null, 1));
-
-    await at('build-drill').waitFor();
-    await inAllLooks(view, 'build-done');
-    await at('build-drill').click();
-    await at('drill-name').fill(NAME);
-    await at('drill-start').click();
-    await at('drill-outcome').waitFor({ timeout: 600_000 });
-    const { last } = on.cluster.drill ?? assert.fail();
-    assert.equal(last.outcome?.kind, 'passed', JSON.stringify(last));
+    await on.assertBuilt();
+    await user.passDrill(on);
     assert.deepEqual(bmcs.fenced, ['hp2']);
     console.log(`# ${user.gestures} clicks and gestures`);
     assert.ok(user.gestures <= 20);

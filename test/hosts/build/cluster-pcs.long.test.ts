@@ -2,9 +2,6 @@
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { setValue } from '../../../agent/core/conf/index.ts';
-import { withQDevice } from '../../../agent/core/conf/qdevice-edits.ts';
-import { nodeSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import type { BuildRequest } from '../../../electron/host/api.ts';
 import { draftRequest } from '../../build-request.ts';
 import { listFailures } from '../adopted/proxmox/procedures-on-pve.ts';
@@ -12,7 +9,7 @@ import { Bmcs } from '../bmc.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import { DISABLE, type Host } from '../lab/host.ts';
 import { FEWER_WORKERS, PACKAGES, PREPARE } from '../pcs-cluster.ts';
-import { AppThatBuilds, BUILD_MS, NAME } from './app-that-builds.ts';
+import { AppThatBuilds, assertRunsDesign, BUILD_MS, NAME, toDesign } from './app-that-builds.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
 const STATE = `cat ${CONF}; ls /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts 2> /dev/null
@@ -37,16 +34,14 @@ describe('a build with pcs', { skip: whyNoHosts() }, () => {
     nodes = [hp1, hp2];
     for (const host of lab.hosts) appendFileSync(host.path('/etc/default/pcsd'), FEWER_WORKERS);
     await Promise.all(lab.hosts.map((host) => host.start()));
-    await Promise.all([onNodes(`${DISABLE} --now corosync-qnetd`), qnetd.run(`systemctl stop pcsd pcsd-ruby\n${PREPARE}`)]);
+    await Promise.all([
+      onNodes(`${DISABLE} --now corosync-qnetd`),
+      qnetd.run(`systemctl stop pcsd pcsd-ruby\n${PREPARE}`),
+    ]);
     bmcs = await Bmcs.start(lab, nodes);
     const [first = '', second = '', qdeviceHostId = ''] = await on.addHosts(lab.hosts);
     hostIds = [first, second];
-    const edit = (text: string): string => {
-      const facts = { dialect: 'corosync3', hasTree: false, running: null } as const;
-      const added = withQDevice(text, { host: qnetd.address, algorithm: 'ffsplit' }, facts);
-      assert.ok(added.ok);
-      return setValue(withSetting(added.value, nodeSetting(1, 'nodeid'), '7'), 'totem', 'token', '5000');
-    };
+    const edit = toDesign(qnetd);
     const drawn = await draftRequest(on.app.api, hostIds, { name: NAME, target: 'pacemaker', isRedundant: true, edit });
     request = { ...drawn, fencing: bmcs.request, qdeviceHostId };
   });
@@ -76,20 +71,23 @@ printf '[Service]\\nExecCondition=/bin/sh -c "! grep -q ${NAME} ${CONF} || exit 
 systemctl daemon-reload`);
     const { error, steps } = await on.ended(await on.start(hostIds, request), BUILD_MS);
     await nodes[1].runOnConsole(`rm -r ${override}; systemctl daemon-reload`);
-    assert.deepEqual(steps.flatMap(({ id, state }) => (state === 'failed' ? id : [])), ['start-pacemaker'], error ?? '');
+    assert.deepEqual(
+      steps.flatMap(({ id, state }) => (state === 'failed' ? id : [])),
+      ['start-pacemaker'],
+      error ?? '',
+    );
     assert.match(error ?? '', /No cluster was created/);
     assert.deepEqual(await onNodes(STATE), before);
   });
 
   test('a killed app continues, and the cluster runs the drawn links, timers, QDevice and fencing', async () => {
     await on.buildWithKills(hostIds, request, 'setup');
-    for (const keys of await onNodes('corosync-cmapctl')) {
-      assert.match(keys, /^totem\.token \S+ = 5000$/m);
-      assert.match(keys, /^runtime\.members\.7\.ip .*r\(1\)/m);
-    }
-    for (const status of await onNodes('corosync-quorumtool -s')) assert.match(status, /Total votes: +3\n[^]*Qdevice/);
+    await assertRunsDesign(nodes);
     assert.equal(await nodes[0].runOnConsole('crm_verify --live-check 2>&1'), '');
-    assert.match(await nodes[0].runOnConsole('pcs status'), /Online: \[ hp1 hp2 \][^]*fence-hp1.*Started[^]*fence-hp2.*Started/);
+    assert.match(
+      await nodes[0].runOnConsole('pcs status'),
+      /Online: \[ hp1 hp2 \][^]*fence-hp1.*Started[^]*fence-hp2.*Started/,
+    );
     assert.deepEqual(bmcs.fenced, []);
   });
 });

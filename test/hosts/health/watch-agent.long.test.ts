@@ -80,11 +80,7 @@ for (const engine of [BUNDLED, 'corosync'] as const)
     });
 
     test('creating a cluster raises no alarm', () =>
-      expectNoAlarm(() =>
-        finish(
-          buildOn(app.api, hostIds.slice(0, 1), { name: 'lab', target: 'agent', engine }),
-        ),
-      ));
+      expectNoAlarm(() => finish(buildOn(app.api, hostIds.slice(0, 1), { name: 'lab', target: 'agent', engine }))));
 
     test('joining raises no alarm', () =>
       expectNoAlarm(async () => {

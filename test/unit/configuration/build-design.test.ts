@@ -30,7 +30,9 @@ const server = (number: number): BuildHost =>
 const PAIR = [server(1), server(2)];
 
 const listNodes = (text: string): string[] =>
-  model(parse(text)).nodelist.map(({ addresses, name }) => [name, ...addresses.map(({ address }) => address)].join(' '));
+  model(parse(text)).nodelist.map(({ addresses, name }) =>
+    [name, ...addresses.map(({ address }) => address)].join(' '),
+  );
 
 function draft(hosts: readonly BuildHost[], target: ConfTarget = 'pacemaker'): string {
   const made = draftFromHosts(hosts, { name: 'web', target, uuid: '0'.repeat(32) });
@@ -84,7 +86,10 @@ test('a link for which the hosts have no network is removed, and a node without 
   const { differences, text } = fitToHosts(drawn, PAIR, 'proxmox');
   assert.deepEqual(listNodes(text), ['srv1 10.0.0.1 192.0.2.1', 'srv2 10.0.0.2 192.0.2.2']);
   assert.match(differences.at(-1) ?? '', /no network in common for link 2/);
-  assert.equal(listNodes(fitToHosts(draw('agent', '10.0.0.0/24'), [server(9), null], 'agent').text)[1], 'node2 10.0.0.2');
+  assert.equal(
+    listNodes(fitToHosts(draw('agent', '10.0.0.0/24'), [server(9), null], 'agent').text)[1],
+    'node2 10.0.0.2',
+  );
 });
 
 test('a host name as an address stays if it resolves to the host', () => {

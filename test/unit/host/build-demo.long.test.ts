@@ -23,7 +23,9 @@ for (const { member, spares, target } of DEMOS) {
     let hostIds: string[];
     let request: BuildRequest;
     const listFailures = async (ids = hostIds, asked = request): Promise<string> =>
-      (await demo.api.planBuild(ids, asked)).checks.flatMap(({ detail, state }) => (state === 'fail' ? detail : [])).join(' ');
+      (await demo.api.planBuild(ids, asked)).checks
+        .flatMap(({ detail, state }) => (state === 'fail' ? detail : []))
+        .join(' ');
 
     before(async () => {
       demo = await (target === 'agent' ? DemoApp.start() : DemoApp.open());
@@ -38,14 +40,20 @@ for (const { member, spares, target } of DEMOS) {
       const [first = ''] = hostIds;
       assert.match(await listFailures([first, demo.hostId(member)]), /is a node of the cluster \S*demo/);
       assert.match(await listFailures(hostIds.toReversed()), /is named/);
-      assert.match(await listFailures(hostIds, { ...request, target: 'pacemaker' }), /runs (Proxmox VE|the Ringmaster)/);
+      assert.match(
+        await listFailures(hostIds, { ...request, target: 'pacemaker' }),
+        /runs (Proxmox VE|the Ringmaster)/,
+      );
       const taken = setValue(request.text, 'totem', 'cluster_name', demo.app.snapshot().clusters[0]?.name ?? '');
       await assert.rejects(demo.api.buildCluster(hostIds, { ...request, text: taken }), /already exists/);
       await assert.rejects(demo.api.buildCluster([first, first], request), /a host of its own/);
       await demo.api.markCluster(hostIds[1] ?? '', { colour: null, readOnly: true });
       await assert.rejects(demo.app.guardedApi().buildCluster(hostIds, request), /read-only mode/);
       await demo.api.markCluster(hostIds[1] ?? '', { colour: null, readOnly: false });
-      assert.deepEqual(demo.app.snapshot().operations.filter(({ kind }) => kind === 'create'), []);
+      assert.deepEqual(
+        demo.app.snapshot().operations.filter(({ kind }) => kind === 'create'),
+        [],
+      );
     });
 
     test('that is canceled after the creation says how to continue', async () => {
@@ -77,7 +85,10 @@ for (const { member, spares, target } of DEMOS) {
       );
       assert.match((await demo.api.openConf(id)).file.text, /token: 5000/);
       assert.deepEqual((await demo.api.guests(id)).guests, []);
-      assert.deepEqual(demo.cluster('fresh').findings.filter(({ severity }) => severity === 'error'), []);
+      assert.deepEqual(
+        demo.cluster('fresh').findings.filter(({ severity }) => severity === 'error'),
+        [],
+      );
     });
 
     test('never continues on a finished cluster', async () => {

@@ -49,7 +49,9 @@ export function listSharedNetworks(hosts: readonly BuildHost[]): SharedNetwork[]
     .filter((network) => new Set(network.map(({ address }) => plainAddress(address))).size === hosts.length);
   const nameInterface = ([own]: SharedNetwork): string | undefined => own?.interface ?? own?.address;
   return networks
-    .filter((network, index) => networks.findIndex((other) => nameInterface(other) === nameInterface(network)) === index)
+    .filter(
+      (network, index) => networks.findIndex((other) => nameInterface(other) === nameInterface(network)) === index,
+    )
     .toSorted((a, b) => Number(a[0] === management) - Number(b[0] === management));
 }
 

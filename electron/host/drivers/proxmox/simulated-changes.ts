@@ -7,7 +7,13 @@ import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts'
 import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
-import { createCluster, installConf, moveServers, renameServer, separateServer } from '../../../demo/proxmox/changes.ts';
+import {
+  createCluster,
+  installConf,
+  moveServers,
+  renameServer,
+  separateServer,
+} from '../../../demo/proxmox/changes.ts';
 import { ProxmoxDemo } from '../../../demo/proxmox/proxmox-demo.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -61,8 +67,10 @@ const planJoin: PlanJoin = async (fleet, clusterId, [link], chosen = {}, nodeIds
   const addresses = links.map((entry) => ({
     link: entry.link,
     address:
-      (chosen[link.id]?.find((own) => own.link === entry.link) ?? addressesOf(observation)[networks.indexOf(entry.address)])
-        ?.address ?? '',
+      (
+        chosen[link.id]?.find((own) => own.link === entry.link) ??
+        addressesOf(observation)[networks.indexOf(entry.address)]
+      )?.address ?? '',
   }));
   const away = absentOf(survey).map((node) => node.name);
   const refusal =

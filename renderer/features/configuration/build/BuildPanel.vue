@@ -30,7 +30,9 @@ const build = computed(() => {
   if (last === undefined || closed.has(last.id) || (cluster.drill?.last.startedMs ?? 0) > last.startedMs) return null;
   return last;
 });
-const design = computed(() => local.documents.findLast(({ text }) => model(parse(text)).totem.clusterName === cluster.name));
+const design = computed(() =>
+  local.documents.findLast(({ text }) => model(parse(text)).totem.clusterName === cluster.name),
+);
 /** The drawn QDevice, while the cluster lacks it. */
 const pending = computed(() => {
   const drawn = design.value?.text ?? '';

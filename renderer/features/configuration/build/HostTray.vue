@@ -35,9 +35,5 @@ function drop(hostId: string, part: string | null): void {
 </script>
 
 <template>
-  <HostChips
-    :hosts="hosts"
-    :describe="describe"
-    @drop="drop"
-  />
+  <HostChips :hosts="hosts" :describe="describe" @drop="drop" />
 </template>

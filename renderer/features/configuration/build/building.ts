@@ -92,7 +92,10 @@ export const useBuilding = defineStore('building', () => {
 
   function proposeName(): string {
     const taken = fleet.clusters.map(({ name }) => name);
-    return Array.from({ length: taken.length + 1 }, (_, at) => `cluster${at + 1}`).find((name) => !taken.includes(name)) ?? '';
+    return (
+      Array.from({ length: taken.length + 1 }, (_, at) => `cluster${at + 1}`).find((name) => !taken.includes(name)) ??
+      ''
+    );
   }
 
   function redraft(document: LocalDocument, hosts: readonly HostView[]): void {
@@ -100,12 +103,17 @@ export const useBuilding = defineStore('building', () => {
     // crypto.randomUUID is missing on pages that are served without TLS.
     const uuid = crypto.getRandomValues(new Uint8Array(16)).toHex();
     const name = confOf(document).totem.clusterName ?? proposeName();
-    const made = draftFromHosts(hosts.flatMap(({ id }) => described.get(id) ?? []), { name, target, uuid });
+    const made = draftFromHosts(
+      hosts.flatMap(({ id }) => described.get(id) ?? []),
+      { name, target, uuid },
+    );
     if (!made.ok) throw new Error(made.error);
     drafts.set(document.id, made.value);
     edit(document, made.value);
     local.send({ kind: 'target-chosen', target: VALIDATION_TARGETS[target] }, document.id);
-    confOf({ text: made.value }).nodelist.forEach((node, index) => dropped.set(keyOf(document, node), hosts[index]?.id ?? null));
+    confOf({ text: made.value }).nodelist.forEach((node, index) =>
+      dropped.set(keyOf(document, node), hosts[index]?.id ?? null),
+    );
   }
 
   const isDraft = (document: LocalDocument): boolean =>
@@ -118,7 +126,11 @@ export const useBuilding = defineStore('building', () => {
     const target = targetOf(document, [...placed, host]);
     const added = withProposedNode(document.text, factsOfKind({ target, engine: 'corosync' }));
     if (!added.ok) throw new Error(added.error);
-    const text = fitToHosts(added.value, [...placed, host].map((own) => described.get(own?.id ?? '') ?? null), target).text;
+    const text = fitToHosts(
+      added.value,
+      [...placed, host].map((own) => described.get(own?.id ?? '') ?? null),
+      target,
+    ).text;
     edit(document, text);
     const node = confOf({ text }).nodelist.at(-1);
     if (node !== undefined) dropped.set(keyOf(document, node), host.id);
@@ -140,7 +152,8 @@ export const useBuilding = defineStore('building', () => {
       const { nodelist } = confOf(document);
       const node = nodelist[index ?? placed.indexOf(null)];
       if (index === null && placed.some((other) => other?.id === hostId)) return;
-      for (const other of nodelist.filter((_, at) => placed[at]?.id === hostId)) dropped.set(keyOf(document, other), null);
+      for (const other of nodelist.filter((_, at) => placed[at]?.id === hostId))
+        dropped.set(keyOf(document, other), null);
       if (node === undefined) addNode(document, host);
       else dropped.set(keyOf(document, node), hostId);
     };
@@ -172,9 +185,12 @@ export const useBuilding = defineStore('building', () => {
     findQDeviceHost,
     setQDeviceHost,
     isOffered,
-    findOffered: (id: string): LocalDocument | null => [find(id)].find((found) => found !== null && isOffered(found)) ?? null,
-    isPlaced: (document: LocalDocument): boolean => listPlaced(document).length > 0 && !listPlaced(document).includes(null),
-    hasDrops: (document: LocalDocument): boolean => confOf(document).nodelist.some((node) => dropped.get(keyOf(document, node))),
+    findOffered: (id: string): LocalDocument | null =>
+      [find(id)].find((found) => found !== null && isOffered(found)) ?? null,
+    isPlaced: (document: LocalDocument): boolean =>
+      listPlaced(document).length > 0 && !listPlaced(document).includes(null),
+    hasDrops: (document: LocalDocument): boolean =>
+      confOf(document).nodelist.some((node) => dropped.get(keyOf(document, node))),
     readHosts: (document: LocalDocument): Promise<unknown> => describe(listPlaced(document), document.text),
     fit: (document: LocalDocument): void => edit(document, fitOf(document).text),
 
@@ -186,7 +202,11 @@ export const useBuilding = defineStore('building', () => {
 
     chooseTarget(document: LocalDocument, target: ConfTarget): void {
       chosenTargets.set(document.id, target);
-      if (isDraft(document)) redraft(document, listPlaced(document).filter((host) => host !== null));
+      if (isDraft(document))
+        redraft(
+          document,
+          listPlaced(document).filter((host) => host !== null),
+        );
     },
 
     /** Opens an empty canvas, or one with this host. */

@@ -42,10 +42,7 @@ describe('a new Proxmox VE cluster and its QDevice', { skip: whyNoHosts() }, () 
     await on.assertVotes(['hp1'], 2);
     assert.equal(on.nodeIdOf('hp1'), 7);
     assert.match(await on.run('hp1', 'corosync-cmapctl totem.interface.0.knet_link_priority'), /= 20$/);
-    assert.match(
-      listFailures(await planBuild()),
-      /hp1 is a node of the cluster virt/,
-    );
+    assert.match(listFailures(await planBuild()), /hp1 is a node of the cluster virt/);
     await on.join(['hp2']);
     // Corosync shows link 1 only once there is a second node.
     assert.match(

@@ -87,7 +87,12 @@ function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly
 
 function waitForPacemaker({ host }: FoundingHost, names: readonly string[]): HostStep {
   const script = `for name in ${quoteAll(names)}; do is_online_in_pacemaker "$name" || echo "$name"; done`;
-  const ask = scriptStep(host, { id: 'online', title: 'Wait until all nodes are online', command: 'pcs status', script });
+  const ask = scriptStep(host, {
+    id: 'online',
+    title: 'Wait until all nodes are online',
+    command: 'pcs status',
+    script,
+  });
   return {
     ...ask,
     run: (context) =>
