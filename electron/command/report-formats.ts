@@ -14,13 +14,15 @@ const withoutBars = (text: string): string => text.replaceAll('|', '\u00a6');
 const formatFirstLine = (state: State, text: string): string =>
   `${state.toUpperCase()} - ${withoutBars(visibleLine(text))}`;
 
-function formatPerformance(reports: readonly Report[]): string {
+function formatPerformance(reports: readonly Report[], isPartial: boolean): string {
   const nodes = reports.flatMap((report) => report.nodes);
   const findings = reports.flatMap((report) => report.findings);
   const count = (wanted: string): number => findings.filter(({ severity }) => severity === wanted).length;
   if (!reports.every(({ isReachable }) => isReachable)) return '';
   const online = nodes.filter(({ isOnline }) => isOnline).length;
-  return ` | nodes_online=${online};;;0;${nodes.length} errors=${count('error')};;;0 warnings=${count('warning')};;;0`;
+  // A report or a paste may lack any number of nodes.
+  const ofNodes = isPartial ? '' : ` nodes_online=${online};;;0;${nodes.length}`;
+  return ` |${ofNodes} errors=${count('error')};;;0 warnings=${count('warning')};;;0`;
 }
 
 /** The instructions for a problem of the cluster of these targets that only the command line has. */
@@ -47,7 +49,12 @@ export function formatText(subjects: readonly Subject[], isBrief: boolean, advis
     const blocks = [[...title, ...formatChecks(cluster, isComplete)], ...problems, notes];
     return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`));
   });
-  const first = formatFirstLine(state, worstFirst.map(summarize).join(' ')) + formatPerformance(reports);
+  const first =
+    formatFirstLine(state, worstFirst.map(summarize).join(' ')) +
+    formatPerformance(
+      reports,
+      subjects.some(({ cluster }) => cluster?.facts.isPartial),
+    );
   return `${first}\n${isBrief ? withoutBars(details.join('\n')) : details.join('\n')}`;
 }
 

@@ -65,12 +65,13 @@ const tellsState = ({ command, kind, troubles }: ToolOutput): boolean =>
   STATUS_KINDS.includes(kind) ||
   troubles.some(({ subject = '', topic }) => {
     if (topic === 'message') return CLUSTER_COMMAND.test(`${command} ${subject}`);
-    return kind === 'unit' ? topic !== 'logged' && CLUSTER_UNIT.test(subject) : topic !== 'storage';
+    return topic !== 'logged' && (kind === 'unit' ? CLUSTER_UNIT.test(subject) : topic !== 'storage');
   });
 
 /** The log reader also knows a failed action or an error by itself. */
 const isOnlyTrouble = ({ kind, text, troubles }: ToolOutput): boolean =>
   kind === 'message' ||
+  kind === 'log' ||
   (kind === 'pacemaker' &&
     text.trim().split('\n').length === troubles.filter(({ topic }) => topic === 'failed').length);
 

@@ -103,7 +103,7 @@ export function readStatusOutput(matching: Matching, first: number): StatusOutpu
   }
   if (gap.some((line) => OMISSION.test(line))) texts.push('...');
   const isFragment = texts.includes('...');
-  const all = [...(grammar.findTrouble?.(read) ?? []), ...troubles];
+  const all = [...(grammar.findTrouble?.(read, isFragment) ?? []), ...troubles];
   const text = `${texts.join('\n')}\n`;
   const saysAnything = all.length > 0 || (grammar.content ?? /./).test(text);
   return {

@@ -2,6 +2,7 @@
 import type { PrintedTrouble } from '../health/observation/printed-trouble.ts';
 import { FORMS } from './file-forms.ts';
 import type { Grammar } from './grammars/grammar.ts';
+import { findLoggedTrouble } from './log-lines.ts';
 import { measureWrapping, type Wrapping } from './match-line.ts';
 import { dedent } from './plain-text.ts';
 import { CLUSTER_COMMAND, NO_PROMPT, splitAtPrompts, type Prompt, type Section } from './prompts.ts';
@@ -11,9 +12,9 @@ import { findXmlTrouble } from './xml-trouble.ts';
 export interface ToolOutput extends Prompt {
   /**
    * `quorum`: corosync-quorumtool, `pvecm status` or `pvecm nodes`. `links`: corosync-cfgtool. `failure`: a line of known-errors.ts.
-   * `pacemaker`: `pcs status` or crm_mon, as text or XML. `message`: any other error or warning.
+   * `pacemaker`: `pcs status` or crm_mon, as text or XML. `message`: any other error or warning. `log`: the troubles in log lines.
    */
-  readonly kind: Grammar['kind'] | 'conf' | 'cib' | keyof typeof FORMS;
+  readonly kind: Grammar['kind'] | 'conf' | 'cib' | 'log' | keyof typeof FORMS;
   /** As the tool prints it. A status output has no bullets, and single spaces. */
   readonly text: string;
   readonly troubles: readonly PrintedTrouble[];
@@ -175,10 +176,13 @@ export function readSection(section: Section, wrapping = measureWrapping(section
   const outputs: ToolOutput[] = [];
   const isUsed = lines.map(() => false);
   const kinds = new Set<ToolOutput['kind']>();
+  // The grammar of a unit judges its own log.
+  const loose = [...lines];
   for (let at = 0; at < lines.length; at += 1) {
     const block = readBlock(section, at, wrapping) ?? (kinds.size === 0 ? readOwnWords(section, at) : null);
     if (block === null) continue;
     const { isFragment, kind, last, text, troubles = [], used } = block;
+    if (kind === 'unit') loose.fill('', at, last + 1);
     if (text !== '') {
       // A second output below one prompt may come from any node. systemctl prints one for each unit.
       const isFirst =
@@ -192,6 +196,10 @@ export function readSection(section: Section, wrapping = measureWrapping(section
     }
     at = last;
   }
+  const logged = findLoggedTrouble(loose.map((line, index) => (isUsed[index] ? '' : line)));
+  for (const index of logged.keys()) isUsed[index] = true;
+  const whole = { firstLine: first + 1, lastLine: first + lines.length };
+  if (logged.size > 0) outputs.push({ kind: 'log', text: '', troubles: [...logged.values()], ...NO_PROMPT, ...whole });
   const unused: string[][] = [];
   let isInRun = false;
   for (const [index, line] of lines.entries()) {

@@ -37,6 +37,14 @@ export interface Membership {
 /** The label calls these nodes "out". The phrase of their state would suggest that the host is off, or has no plural. */
 const isHostUp = ({ status: { state } }: NodeFacts): boolean => state === 'stopped' || state === 'stray';
 
+/** A partial capture may count the votes of members that it does not list. */
+export const lacksMembers = ({ isPartial, nodes, quorum }: ReportedFacts): boolean =>
+  isPartial === true &&
+  nodes.reduce(
+    (rest, { state, status, votes }) => (state === 'absent' || status.state === 'unknown' ? rest : rest - votes),
+    quorum.totalVotes - (quorum.witness?.votes ?? 0),
+  ) > 0;
+
 export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
   const { hasFiles, nodes, reporter } = cluster;
   if (!reporter.isLive && isSilenceExpected(cluster))
@@ -77,7 +85,8 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   }
 
   const cut = cutWords(cluster);
-  const survives = survivable(cluster, cut?.lost ?? []);
+  const spareVotes = lacksMembers(cluster) ? cluster.quorum.totalVotes - cluster.quorum.quorum : null;
+  const survives = spareVotes ?? survivable(cluster, cut?.lost ?? []);
   const halts = survives === 0 ? describeLostQuorum(cluster) : '';
   if (cut !== null) {
     // The ring has yet to decide who stays in it, so nothing is promised. The links of a node that joins come up after it has become a member.
@@ -124,8 +133,11 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   // When only a link is down, say "node failure": the count is of nodes, and the loss of the last link is not tolerated.
   const failure = failed > 0 ? 'more failure' : 'node failure';
   const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
-  const outlook =
-    survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
+  const tolerance =
+    spareVotes === null
+      ? `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`
+      : `the quorum has ${counted(spareVotes, 'vote')} to spare`;
+  const outlook = survives === 0 ? `one failure ${halts}` : tolerance;
   const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} ${areOut}` : fault;
   return {
     level: 'notice',

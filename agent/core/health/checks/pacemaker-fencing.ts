@@ -38,7 +38,9 @@ function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Re
 function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFailed: boolean): Remedy {
   if (nodes.some((node) => cluster.status.containers?.[node] !== undefined))
     return { text: 'Wait until Pacemaker has restarted the VM or container.', command: SHOW_STATUS };
-  const first = hasFailed ? 'Repair the fence device, or' : 'Wait for the fencing. If it does not finish,';
+  const devices = cluster.workloads.filter(({ isFenceDevice }) => isFenceDevice);
+  const isHopeless = hasFailed || (devices.length > 0 && devices.every(({ state }) => state === 'failed'));
+  const first = isHopeless ? 'Repair the fence device, or' : 'Wait for the fencing. If it does not finish,';
   const remedy = confirmFencing(cluster, nodes, first);
   return remedy.steps === undefined ? (coverByDevices(cluster, nodes) ?? remedy) : remedy;
 }

@@ -293,6 +293,7 @@ export function restartClone(cluster: PacemakerCluster, { cibId, id, parents = [
   const setRole = `crm_resource --resource ${clone} --meta --set-parameter target-role --parameter-value`;
   return {
     text: `The resource agent sets a promotion score only for an instance whose data is current. Check the replication of ${id}. If it is in sync, a restart makes the agent set the scores again.`,
+    doNot: `Do not restart ${id} while clients depend on it: the restart stops all of its instances.`,
     command: SHOW_SCORES,
     steps: [
       clusterStep(cluster, `Stop ${id}`, `pcs resource disable ${clone}`, `${setRole} Stopped`),

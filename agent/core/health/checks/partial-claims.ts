@@ -10,6 +10,7 @@ import type { FaultId } from '../finding-ids.ts';
 import { valueOf, type FactName } from '../observation/observation.ts';
 import type { CheckResult } from './answers.ts';
 import { listSome, SHOW_SCORES } from './pacemaker-words.ts';
+import { FIND_SCORES } from './trouble-topics.ts';
 
 /** A partial capture has each of these facts completely or not at all, so a rule that needs one is as right as on a live node. */
 const WHOLE_FACTS: readonly FactName[] = ['diskConf', 'cib', 'addresses', 'cabling', 'ringFaults', 'units'];
@@ -40,13 +41,15 @@ const ADMITTED = new Set<FaultId | undefined>([
 const isAdmitted = (found: Finding): boolean =>
   ADMITTED.has(found.fault) || entryOf(found).needs.some((name) => WHOLE_FACTS.includes(name));
 
-/** The live advice assumes that the app has seen the process. */
-const adviseOnLrm = (found: Finding): Finding => ({
+/** The live advice assumes that the app has seen the processes, the scores and the time. */
+const advise = (found: Finding, text: string): Finding => ({ ...found, fix: 'remedy', remedy: { text } });
+
+/** Without subjects, the finding would take the lines of every resource. */
+const nameDevices = (found: Finding, { hosts }: Facts): Finding => ({
   ...found,
-  fix: 'remedy',
-  remedy: {
-    text: `Check that ${listSome(found.nodes)} is online and has quorum. If pve-ha-lrm is stopped or disabled there, run "systemctl enable --now pve-ha-lrm". If it is running, read its log.`,
-  },
+  subjects: hosts
+    .flatMap(({ observation }) => valueOf(observation.pacemaker)?.resources ?? [])
+    .flatMap(({ id, isFenceDevice, state }) => (isFenceDevice && state === 'failed' ? id : [])),
 });
 
 /** Only the node's own corosync.conf tells a forced quorum from a shorter nodelist. */
@@ -69,7 +72,23 @@ function doubtForcing(found: Finding, { hosts }: Facts): Finding {
 }
 
 const REWORDINGS: Partial<Record<FaultId, (found: Finding, facts: Facts) => Finding>> = {
-  'lrm-dead': adviseOnLrm,
+  'lrm-dead': (found) =>
+    advise(
+      found,
+      `Check that ${listSome(found.nodes)} is online and has quorum. If pve-ha-lrm is stopped or disabled there, run "systemctl enable --now pve-ha-lrm". If it is running, read its log.`,
+    ),
+  'no-ha-manager': (found) =>
+    advise(
+      found,
+      'After a node failure, another node takes over in about two minutes. If this lasts longer, check "journalctl -b -u pve-ha-crm" on the nodes with quorum.',
+    ),
+  'not-promoted': (found) => (found.severity === 'warning' ? advise(found, FIND_SCORES) : found),
+  'ha-stopped': (found) =>
+    advise(
+      found,
+      `Check "journalctl -b -u pacemaker" on ${listSome(found.nodes)}. If the service is stopped by mistake, run "systemctl start pacemaker" there.`,
+    ),
+  'fence-device-failed': nameDevices,
   'forced-quorum': doubtForcing,
 };
 

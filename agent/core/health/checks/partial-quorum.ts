@@ -9,6 +9,7 @@ import type { Finding } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
 import { NODE_ABSENT, showVotes } from './absent-nodes.ts';
 import { answerFor, type Probe } from './answers.ts';
+import { FIND_VOTES } from './trouble-topics.ts';
 
 /** The state of each link that corosync-cfgtool has reported. */
 const listPaths = (facts: Facts) =>
@@ -61,7 +62,7 @@ function findMissingVotes(facts: Facts): Finding[] {
     reportFault(NODE_ABSENT, {
       message: `${missing} of ${quorum.expectedVotes} expected votes ${missing === 1 ? 'is' : 'are'} missing, and the files do not say whose.`,
       evidence: showVotes(cluster),
-      remedy: 'Add corosync.conf and the whole table "Membership information". They name all nodes and the QDevice.',
+      remedy: FIND_VOTES,
     }),
   ];
 }

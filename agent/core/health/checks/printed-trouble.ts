@@ -6,7 +6,7 @@ import { withEffects, type Finding, type Quote } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { PrintedTrouble, Topic } from '../observation/printed-trouble.ts';
 import { distinct } from './pacemaker-words.ts';
-import { TOPICS, type Kind, type TopicRule } from './trouble-topics.ts';
+import { FENCING, TOPICS, type Kind, type TopicRule } from './trouble-topics.ts';
 
 /** A cause, and the kinds of it and of its effects. */
 interface Entry {
@@ -52,8 +52,10 @@ function isAbout({ found, kind }: Entry['parts'][number], trouble: PrintedTroubl
   const subjects = listSubjects(found);
   const isOfNode = found.nodes.some((name) => nodes.some((own) => isSameNode(name, own)));
   const mayBeOfNode = isOfNode || nodes.length === 0 || found.nodes.length === 0;
-  if (subject !== undefined && (tool === 'systemd' || topic === 'service-down'))
+  if (subject !== undefined && (tool === 'systemd' || topic === 'service-down' || topic === 'logged'))
     return mayBeOfNode && (isCause || UNITS[kind] === subject || subjects.includes(subject));
+  // A fencing accounts only for the failures on its target.
+  if (topic === 'failed' && FENCING.some((own) => own === kind)) return isOfNode;
   if (scope === 'cluster' || OF_ALL.includes(kind) || (found.nodes.length === 0 && subjects.length === 0)) return true;
   if (subject === undefined) return mayBeOfNode;
   // A finding about another resource on the same node does not count.
@@ -73,7 +75,7 @@ function report(rule: TopicRule, troubles: readonly PrintedTrouble[]): Finding {
     severity,
     impact,
     nodes,
-    remedy,
+    remedy: typeof remedy === 'string' ? remedy : remedy(subjects[0] ?? ''),
   };
   return { ...reportFault(PRINTED_TROUBLE, { ...occurrence, ...(subjects.length > 0 && { subjects }) }), check };
 }
@@ -82,8 +84,13 @@ function report(rule: TopicRule, troubles: readonly PrintedTrouble[]): Finding {
 function addLines(entry: Entry, troubles: readonly PrintedTrouble[]): void {
   const { cause } = entry;
   const isNote = withEffects(cause).every(({ severity }) => severity === 'info');
+  const meanings = distinct(troubles.flatMap(({ meaning }) => meaning ?? []));
   entry.cause = {
     ...cause,
+    ...(meanings.length > 0 && {
+      detail: [cause.detail ?? [], meanings].flat().join(' '),
+      message: [cause.message, ...meanings].join(' '),
+    }),
     ...(isNote && { severity: 'warning', impact: cause.impact === 'off' ? 'off' : 'redundancy' }),
     printed: [...(cause.printed ?? []), ...troubles.map(quote)],
   };
@@ -130,12 +137,22 @@ function placeTopic(
   return [...entries.filter((entry) => !effects.includes(entry)), ...added];
 }
 
-function reportEarlier(troubles: readonly PrintedTrouble[]): Finding[] {
-  const [first] = troubles.toSorted((a, b) => ORDER.indexOf(a.topic) - ORDER.indexOf(b.topic));
+function reportEarlier(troubles: readonly PrintedTrouble[], current: readonly PrintedTrouble[]): Finding[] {
+  const lasts = ({ nodes, subject, topic }: PrintedTrouble): boolean =>
+    current.some(
+      (own) =>
+        own.topic === topic &&
+        own.subject === subject &&
+        (nodes.length === 0 || own.nodes.length === 0 || own.nodes.some((name) => nodes.includes(name))),
+    );
+  const sorted = troubles.toSorted((a, b) => ORDER.indexOf(a.topic) - ORDER.indexOf(b.topic));
+  const over = sorted.find((trouble) => !lasts(trouble));
+  const first = over ?? sorted[0];
   if (first === undefined) return [];
   const rule = TOPICS[first.topic];
   const told = report(rule, [first]).lead;
-  const describe = (): string => `An earlier output shows trouble that may be over: ${told}`;
+  const describe = (): string =>
+    over ? `An earlier output shows trouble that may be over: ${told}` : 'An earlier output differs in these lines.';
   const remedy =
     'Only the last output of each node counts for its state. To examine an earlier one, open it by itself.';
   return [{ ...report({ check: rule.check, describe, remedy }, []), printed: troubles.map(quote) }];
@@ -162,5 +179,5 @@ export function withPrintedTrouble(causes: readonly Finding[], { cluster, hosts 
     (some, topic) => placeTopic(some, topic, byTopic.get(topic) ?? [], online),
     open.map(toEntry),
   );
-  return [...entries.map(({ cause }) => cause), ...closed, ...reportEarlier(earlier)];
+  return [...entries.map(({ cause }) => cause), ...closed, ...reportEarlier(earlier, current)];
 }

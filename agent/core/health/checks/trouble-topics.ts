@@ -1,5 +1,6 @@
 /** The wording of each kind of trouble that a tool prints, and the findings that already tell it or explain it. Pure. */
 import { isOrAre } from '../../counted.ts';
+import { quote } from '../../shell-word.ts';
 import type { CheckId, Impact } from '../finding.ts';
 import type { FaultId } from '../finding-ids.ts';
 import type { Topic } from '../observation/printed-trouble.ts';
@@ -21,7 +22,7 @@ export interface TopicRule {
   readonly impact?: Impact;
   /** It says no more than the lines do. */
   readonly describe: (named: Named) => string;
-  readonly remedy: string;
+  readonly remedy: string | ((subject: string) => string);
   /** What another finding must share with a line to match it. By default that is its subject or a node. */
   readonly scope?: 'node' | 'cluster';
   /** Each subject gets its own finding. */
@@ -43,6 +44,18 @@ const are = (names: readonly string[]): string => `${listSome(names)} ${isOrAre(
 const subjectsOr = ({ subjects }: Named, otherwise: string): readonly string[] =>
   subjects.length === 0 ? [otherwise] : subjects;
 
+/** A process may run outside of a unit that has failed. */
+const describeUnit = ({ firstLine }: Named): string =>
+  /Result: |: failed/.test(firstLine)
+    ? 'has failed'
+    : firstLine.includes('activating')
+      ? 'is starting or stopping'
+      : 'is not running';
+
+export const FIND_VOTES =
+  'Compare the members that Corosync lists with the nodelist in corosync.conf. If the cluster has a QDevice, compare its votes too.';
+export const FIND_SCORES = 'Check the promotion scores with "crm_mon -1A", and the constraints on the promoted role.';
+
 const ABSENT = [
   'node-absent',
   'ha-stopped',
@@ -51,7 +64,7 @@ const ABSENT = [
   'pacemaker-stopped',
   'split-brain',
 ] as const;
-const FENCING = ['awaiting-fencing', 'fencing-failed', 'printed unclean'] as const;
+export const FENCING = ['awaiting-fencing', 'fencing-failed', 'printed unclean'] as const;
 const FAILED = [
   'ha-failed',
   'stop-failed',
@@ -95,15 +108,18 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
   'service-disabled': {
     check: 'reboot',
     isPerSubject: true,
-    describe: (named) => `${are(named.subjects)} not running${on(named)}, and not enabled.`,
-    remedy: 'Unless that is on purpose, unmask the service if needed, and start it with "systemctl enable --now".',
+    describe: (named) => `The service ${are(named.subjects)} not running${on(named)}, and not enabled.`,
+    remedy: (unit) =>
+      `Unless that is on purpose, install or unmask the service if needed, and run "systemctl enable --now ${unit}".`,
     toldBy: [...SERVICE_DOWN, 'masked'],
   },
   'service-down': {
     check: 'management',
     isPerSubject: true,
-    describe: (named) => `${are(named.subjects)} not running${on(named) || ' on a node that the text does not name'}.`,
-    remedy: 'Unless that is on purpose, find the reason with "journalctl -b -u", and start the service.',
+    describe: (named) =>
+      `The service ${listSome(named.subjects)} ${describeUnit(named)}${on(named) || ' on a node that the text does not name'}.`,
+    remedy: (unit) =>
+      `Unless that is on purpose, find the reason with "journalctl -b -u ${unit}", and correct it before you start the service.`,
     toldBy: SERVICE_DOWN,
   },
   'no-quorum': {
@@ -123,7 +139,7 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
   'missing-votes': {
     check: 'quorum',
     describe: () => 'Some of the expected votes are missing.',
-    remedy: 'Add corosync.conf and the whole table "Membership information". They name all nodes and the QDevice.',
+    remedy: FIND_VOTES,
     toldBy: ['no-quorum', 'node-absent', 'witness-no-vote', 'printed qdevice', 'stopped', 'split-brain'],
   },
   link: {
@@ -240,7 +256,8 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     check: 'workloads',
     impact: 'off',
     describe: (named) => `${are(subjectsOr(named, 'A resource'))} disabled: the target role is Stopped.`,
-    remedy: 'Unless that is on purpose, use "pcs resource enable" or "crm resource start".',
+    remedy: (id) =>
+      `Unless that is on purpose, enable each resource, as with "pcs resource enable ${quote(id || 'ID')}" or "crm resource start ${quote(id || 'ID')}".`,
     toldBy: ['dependency-off', 'all-resources-stopped'],
   },
   unmanaged: {
@@ -265,15 +282,14 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     check: 'workloads',
     impact: 'service',
     describe: ({ subjects }) => `The output lists no promoted instance of ${listSome(subjects)}.`,
-    remedy: 'Check the promotion scores with "crm_mon -1A", and the constraints on the promoted role.',
+    remedy: FIND_SCORES,
     toldBy: [...DOWN, ...FAILED, ...FENCING],
     dueTo: [...HALTED, 'printed failed', 'printed disabled'],
   },
   stopped: {
     check: 'workloads',
     describe: (named) => `Pacemaker lists ${listSome(subjectsOr(named, 'a resource'))} as stopped${on(named)}.`,
-    remedy:
-      'The output does not say why. A constraint may keep it there on purpose: see "crm_simulate --live-check --show-scores".',
+    remedy: 'The output does not say why. "crm_simulate --live-check --show-scores" shows whether any node may run it.',
     toldBy: [...DOWN, 'ha-failed', 'fail-count', 'clone-instance-failed', 'fence-device-failed', 'dependency-off'],
     dueTo: [
       ...FAILED,
@@ -291,6 +307,12 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     check: 'workloads',
     describe: ({ subjects }) => `Pacemaker is starting, stopping or moving ${listSome(subjects)}.`,
     remedy: 'If this lasts, find out on its node what the resource agent is waiting for.',
+  },
+  'ha-no-master': {
+    check: 'recovery',
+    describe: () => 'The output lists HA resources, but no HA master. Without one, HA does not start or recover them.',
+    remedy: 'If this lasts for more than a minute, check "journalctl -b -u pve-ha-crm -u watchdog-mux" on each node.',
+    toldBy: ['no-ha-manager'],
   },
   'ha-silent': {
     check: 'recovery',
@@ -326,7 +348,7 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     describe: ({ subjects }) => `HA lists ${listSome(subjects)} as neither started nor stopped.`,
     remedy: `If this lasts, check the task log of the guest, and "journalctl -b -u pve-ha-lrm" on its node.`,
     toldBy: ['guest-failed', 'guest-down', 'ha-frozen', 'frozen-offline', 'ha-disarmed'],
-    dueTo: ['lrm-dead', 'node-absent', 'no-ha-manager'],
+    dueTo: ['lrm-dead', 'node-absent', 'no-ha-manager', 'printed ha-no-master'],
   },
   storage: {
     check: 'workloads',
@@ -350,8 +372,9 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
   logged: {
     check: 'management',
     isPerSubject: true,
-    describe: (named) => `The log of ${listSome(named.subjects)}${on(named)} has errors, which may be past.`,
-    remedy: 'Read the whole log with "journalctl -b -u".',
+    describe: (named) =>
+      `The log of ${listSome(named.subjects)}${on(named)} has errors or warnings, which may be past.`,
+    remedy: (unit) => `Read the lines before these in "journalctl -u ${unit}".`,
     toldBy: [...SERVICE_DOWN, 'printed service-down', 'printed service-disabled', 'masked'],
     dueTo: ['no-quorum', 'stopped', 'node-absent'],
   },

@@ -132,8 +132,10 @@ export function findPacemaker(facts: Facts): PacemakerCluster | null {
     findSignOfLife(node) {
       const { host, nodeId = 0, stray } = findNode(node) ?? {};
       if (partitions.some(({ nodeIds }) => nodeIds.includes(nodeId))) return `${node} is still running Corosync.`;
-      const sign = facts.cluster.isPartial ? 'the files have output from it' : 'it responds over SSH';
-      return (host ?? stray)?.isLive === true ? `${node} is still running: ${sign}.` : null;
+      const sign = facts.cluster.isPartial
+        ? 'may still be running: the files have output from it'
+        : 'is still running: it responds over SSH';
+      return (host ?? stray)?.isLive === true ? `${node} ${sign}.` : null;
     },
   };
 }

@@ -17,8 +17,8 @@ export const PRINTED_TROUBLE: Fault = {
   fixSummary: 'Read the quoted lines, and follow the advice in the finding. A capture of all nodes tells more.',
 };
 
-const ADD_STATUS =
-  'Add the output of "corosync-quorumtool -s" or "pvecm status" from each node, or run the capture script there.';
+const askForStatus = (nodes = 'each node'): string =>
+  `Add the output of "corosync-quorumtool -s" or "pvecm status" from ${nodes}, or run the capture script there.`;
 
 /** For a partition with quorum. */
 export const describeUnknownHealth = ({ cluster }: Facts): Occurrence => ({
@@ -26,7 +26,7 @@ export const describeUnknownHealth = ({ cluster }: Facts): Occurrence => ({
     ? 'The files do not show whether the cluster has quorum.'
     : 'The cluster has quorum, and the files show only a part of its health.',
   summary: cluster.lacksQuorumState ? 'Unknown' : 'Quorate, health unknown',
-  remedy: cluster.lacksQuorumState ? ADD_STATUS : 'Run the capture script on every node, and open its outputs.',
+  remedy: cluster.lacksQuorumState ? askForStatus() : 'Run the capture script on every node, and open its outputs.',
 });
 
 export function describeUnknownQuorum({ cluster, nodes, partitions }: Facts): Occurrence {
@@ -36,6 +36,6 @@ export function describeUnknownQuorum({ cluster, nodes, partitions }: Facts): Oc
   return {
     message: `The files do not show the state of ${others}.`,
     ...(partitions.length > 0 && { detail: 'Other nodes may have quorum among themselves.' }),
-    remedy: ADD_STATUS,
+    remedy: askForStatus(others === 'the cluster' ? undefined : others),
   };
 }

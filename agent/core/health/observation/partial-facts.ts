@@ -6,6 +6,9 @@ import type { StorageStatus } from './proxmox-status.ts';
 /** A node whose id the files lack gets one from here on. Corosync derives no such id from an address, because 240.0.0.0/4 is reserved. */
 export const STAND_IN_ID = 0xf0000000;
 
+/** Stands for the name of a host that has none in the text. */
+export const UNNAMED_NODE = 'the node';
+
 export const isStandInId = (nodeId: number): boolean => nodeId >= STAND_IN_ID;
 
 export interface PartialFacts {

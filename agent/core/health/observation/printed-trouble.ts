@@ -34,6 +34,7 @@ export type Topic =
   | 'stopped'
   | 'changing'
   | 'pcsd'
+  | 'ha-no-master'
   | 'ha-silent'
   | 'ha-stale'
   | 'ha-agent'
@@ -50,6 +51,8 @@ export interface PrintedTrouble {
   /** The resource, guest, storage or systemd unit that the line names. */
   readonly subject?: string;
   readonly nodes: readonly string[];
+  /** A sentence that explains a code in the line. */
+  readonly meaning?: string;
   /** A later output of the same kind shows another state. */
   readonly isEarlier?: true;
 }

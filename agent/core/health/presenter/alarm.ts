@@ -8,6 +8,7 @@ import { listStoreFaults } from '../cluster/store-faults.ts';
 import { withEffects, type Finding } from '../finding.ts';
 import { isDoubleStart, type Outage, type Reset } from '../harms.ts';
 import { adviseOnStoreFaults, describeStoreFaults, STORE_FAILED } from '../node/store-fault.ts';
+import { UNNAMED_NODE } from '../observation/partial-facts.ts';
 import { distinct, listNames, nameGuests, type KnownGuest } from './names.ts';
 
 /** The sentences of the alarm, in order. A reset stays data until it is shown, because its countdown needs the current time. */
@@ -142,7 +143,11 @@ export function composeAlarm(situation: Situation): Alarm {
       : (state === 'stopped' || state === 'stray') && told?.check === 'quorum' && told.nodes.includes(name);
   const out = facts.nodes.filter(({ status }) => NODE_STATES[status.state].isFailure);
   const isToldOutage = ({ fate, id }: Outage): boolean =>
-    told?.workloads?.some((own) => own.id === id && own.fate === fate) === true;
+    told?.workloads?.some((own) => own.id === id && own.fate === fate) === true ||
+    // A partial capture has no cause for these but the state itself.
+    (facts.isPartial === true &&
+      leading?.resource === id &&
+      leading.fault === (fate === 'failing' ? 'ha-failed' : fate));
   const { twice = [], others = [] } = Object.groupBy(outages, (outage) => (isDoubleStart(outage) ? 'twice' : 'others'));
   const describeUntold = (some: readonly Outage[], faulty?: string): string[] =>
     some.every(isToldOutage) ? [] : describeOutages(some, faulty);
@@ -181,7 +186,7 @@ export function composeAlarm(situation: Situation): Alarm {
           ...leadOf(({ fault, nodes }) => fault === 'no-quorum' && facts.isPartial === true && nodes.length > 0),
           ...unknown,
         ]
-      : describeNodes(facts.nodes.filter(({ status }) => status.state === 'unknown'))),
+      : describeNodes(facts.nodes.filter(({ name, status }) => status.state === 'unknown' && name !== UNNAMED_NODE))),
     // The administrator must know these before acting on any other fault.
     ...leadOf(({ id }) => id === 'split-brain'),
     ...leadOf(({ id }) => id === 'forced-quorum'),

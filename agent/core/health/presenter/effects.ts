@@ -1,5 +1,6 @@
 /** Says what a fault means for this cluster: the guests or resources that it affects, or the tolerance that is lost. Pure. */
 import { counted, isOrAre } from '../../counted.ts';
+import { lacksMembers } from '../checks/membership.ts';
 import { withEffects, type Finding } from '../finding.ts';
 import { listCriticalNodes } from '../forecast/membership.ts';
 import { isDown } from '../harms.ts';
@@ -54,6 +55,8 @@ function describeHalt(cluster: ShownCluster): string {
 function describeTolerance({ facts, health }: ShownCluster): string {
   if (facts.lacksVotes || (facts.isPartial && !facts.quorum.quorate))
     return 'The files do not show how many more nodes may fail.';
+  if (lacksMembers(facts))
+    return `Quorum needs ${facts.quorum.quorum} of the ${facts.quorum.totalVotes} votes that are present.`;
   const critical = health.survives === 0 ? listCriticalNodes(facts) : [];
   const needed = critical.map(({ name }) => name);
   if (needed.length === 0) return `Quorum now tolerates ${counted(health.survives, 'node failure')}.`;
@@ -83,7 +86,8 @@ function describeQuorumRisk(found: Finding, cluster: ShownCluster): string {
   if (cluster.facts.isPartial ? isHalted : cluster.health.level === 'read-only') return describeHalt(cluster);
   if (fault === 'forced-quorum' || fault === 'forked-nodelist')
     return 'The other nodes can have quorum at the same time, and start the same workloads.';
-  if (fault === 'witness-no-vote' || areOut(nodes, cluster)) return describeTolerance(cluster);
+  const isUnnamed = cluster.facts.isPartial === true && fault === 'node-absent';
+  if (fault === 'witness-no-vote' || isUnnamed || areOut(nodes, cluster)) return describeTolerance(cluster);
   return (
     describeSpareLinks(found, cluster) ??
     `${nodes.length === 0 ? 'A node' : listNames(nodes)} may drop out of the cluster.`
@@ -158,6 +162,7 @@ export function describeHarm(found: Finding, cluster: ShownCluster): string | nu
     case 'configuration':
       return describeConfigurationRisk(found, cluster);
     case 'workloads':
+      if (cluster.facts.isPartial && fault === 'fencing-failed') return null;
       return impact === 'service' ? 'A workload may be unavailable.' : 'A workload has lost its redundancy.';
     case 'recovery':
       return `${protectedIds.length === 0 ? 'A workload' : listNames(protectedIds)} may stay down after a node failure.`;

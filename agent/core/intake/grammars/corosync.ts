@@ -68,7 +68,7 @@ export const QUORUM: Grammar = {
       pattern: String.raw`${NODE_ID} \d+(?: (?<state>NR|(?:A|NA),(?:V|NV),(?:MW|NMW)))?(?: (?<member>[^\s()]+))?(?: \(local\))?`,
       below: 'members',
       trouble: ({ member = '', state = '' }) =>
-        pickTopic(`${state} ${member}`, { loopback: / 127\./, qdevice: /^NA|^\w+,NV/ }),
+        pickTopic(`${state} ${member}`, { loopback: / 127\./, qdevice: /^N[AR]|^\w+,NV/ }),
     },
   ],
   content:
@@ -82,7 +82,7 @@ export const LINKS: Grammar = {
   command: /corosync/,
   forms: [
     { pattern: String.raw`Printing (?:ring|link) status\.`, place: 0, begins: true, isSingle: true },
-    { pattern: String.raw`Local node ID -?\d+(?:, transport \w+)?`, place: 1, begins: true, isSingle: true },
+    { pattern: String.raw`Local node ID (?<host>-?\d+)(?:, transport \w+)?`, place: 1, begins: true, isSingle: true },
     { pattern: String.raw`(?:LINK|RING) ID (?<state>\d+)(?: (?:udp|sctp))?`, place: 2, begins: true, isSingle: true },
     {
       pattern: String.raw`(?:id|addr) ?= (?<address>\S+)`,
@@ -96,8 +96,10 @@ export const LINKS: Grammar = {
     { pattern: 'status ?= (?=Marking|Incrementing|.*FAULTY)', isOpen: true, end: 'FAULTY.*', trouble: 'link' },
     { pattern: String.raw`\*\*SCTP`, isOpen: true, isUnused: true },
     {
-      pattern: String.raw`node(?:id)?:? \d+: ?(?<state>localhost|connected|disconnected|link enabled:\d link connected:\d)(?: \(not enabled\))?`,
-      trouble: ({ state = '' }) => (/disconnected|connected:0/.test(state) ? 'link' : undefined),
+      pattern: String.raw`node(?:id)?:? (?<peer>\d+): ?(?<state>localhost|connected|disconnected|link enabled:\d link connected:\d)(?: \(not enabled\))?`,
+      // A node needs no link to itself.
+      trouble: ({ peer, state = '' }, { host }) =>
+        peer !== host && /disconnected|connected:0/.test(state) ? 'link' : undefined,
     },
     { pattern: String.raw`nodeid: \d+ reachable(?: \(remote\)| \(external\))?(?: onwire .*)?` },
     {

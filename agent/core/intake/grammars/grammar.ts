@@ -54,7 +54,7 @@ export interface Grammar {
   /** An output that has no trouble and lacks this says nothing. */
   readonly content?: RegExp;
   /** Finds the trouble that only several lines show together. */
-  readonly findTrouble?: (lines: readonly ReadLine[]) => Trouble[];
+  readonly findTrouble?: (lines: readonly ReadLine[], isFragment: boolean) => Trouble[];
 }
 
 export const DATE = String.raw`(?<date>\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})`;

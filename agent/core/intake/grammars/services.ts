@@ -1,6 +1,7 @@
 /** The text of `ha-manager status` and `systemctl status`, and the errors of the cluster's commands. Pure. */
-import { UNITS } from '../../tool-output/unit-status.ts';
+import { explainExit, UNITS } from '../../tool-output/unit-status.ts';
 import { ERRORS, NO_CLUSTER, type Daemon } from '../known-errors.ts';
+import { LOGGED_ERROR } from '../log-lines.ts';
 import { DATE, MESSAGE, pickTopic, type Grammar, type Groups, type ReadLine, type Trouble } from './grammar.ts';
 
 const NODE = String.raw`(?<node>[^\s(),']+)`;
@@ -15,6 +16,14 @@ const rateAgent = ({ state = '' }: Groups, { host }: Groups) =>
     paused: /^disarm/,
     'ha-agent': /^(?!active$|idle$)/,
   });
+
+/** The master comes between the quorum and the resources, so its line cannot have been cut off an end. */
+function findNoMaster(lines: readonly ReadLine[], isFragment: boolean): Trouble[] {
+  const [quorum, master, service] = ['quorum OK', 'master ', 'service '].map((start) =>
+    lines.find(({ text }) => text.startsWith(start)),
+  );
+  return quorum && service && !master && !isFragment ? [{ topic: 'ha-no-master', line: service.text, nodes: [] }] : [];
+}
 
 /** src/PVE/API2/HA/Status.pm of pve-ha-manager prints these lines. */
 export const HA: Grammar = {
@@ -52,12 +61,11 @@ export const HA: Grammar = {
         pickTopic(state, { 'ha-error': /^error$/, 'ha-guest': /^(?!(?:started|stopped|disabled|ignored?)$)/ }),
     },
   ],
+  findTrouble: findNoMaster,
 };
 
 export const CLUSTER_UNIT = /^(?:corosync|pacemaker|pve|sbd$|pcsd$|dlm$|watchdog-mux$)/;
 
-const LOGGED_ERROR =
-  /\b(?:crit|error|emerg|alert|fatal)\b|\b(?:failed|unable|cannot|can't|could not|not met|timed out)\b/i;
 const rateLogged = ({ output = '' }: Groups) => (LOGGED_ERROR.test(output) ? 'logged' : undefined);
 
 /** Pacemaker starts and stops other units, so only their failure is trouble. */
@@ -78,7 +86,15 @@ function findStoppedUnit(lines: readonly ReadLine[]): Trouble[] {
   // pcs leaves Corosync and Pacemaker disabled on purpose.
   const isDisabled = loaded !== undefined && (subject.startsWith('pve') || !loaded.text.includes('; disabled'));
   const topic = isDisabled ? 'service-disabled' : 'service-down';
-  return [...(isDisabled ? [loaded] : []), active].map(({ text }) => ({ topic, subject, line: text, nodes: [] }));
+  const exit = lines.find(({ groups }) => groups['status'] !== undefined);
+  const meaning = exit && explainExit(subject, exit.groups['status'] ?? '');
+  return [...(isDisabled ? [loaded] : []), active, ...(exit ? [exit] : [])].map(({ text }) => ({
+    topic,
+    subject,
+    line: text,
+    nodes: [],
+    ...(meaning && { meaning }),
+  }));
 }
 
 export const UNIT: Grammar = {
@@ -103,6 +119,9 @@ export const UNIT: Grammar = {
       isOpen: true,
       end: ' ago',
       place: 1,
+    },
+    {
+      pattern: String.raw`(?:Process|Main PID): \d+ (?:ExecStart=(?<command>[^()]*) )?\(code=exited, status=(?<status>[1-9]\d*)(?<name>/[^\s()]+)?\)`,
     },
     { pattern: 'Condition: (?<output>.*)', trouble: rateLogged },
     { pattern: String.raw`[└├─│|+ -]*(?<output>Condition\w+=.* not met)`, trouble: rateLogged },

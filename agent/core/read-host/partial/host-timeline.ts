@@ -25,6 +25,19 @@ function readQuorate({ kind, text }: ToolOutput): boolean | null {
   return /^quorum OK|partition\s+with\s+quorum|with_quorum="true"/m.test(text) || null;
 }
 
+/** NaN if the output has no date. */
+export const printedAt = ({ text }: ToolOutput): number =>
+  Date.parse(
+    `${/(?:Last updated: |^Date: |<last_update time=")(\w{3} \w{3} +\d+ [\d:]+ \d{4})/m.exec(text)?.[1] ?? '?'} UTC`,
+  );
+
+/** People also show the present first. An output without a date keeps its place. */
+export function sortByDate(outputs: readonly ToolOutput[]): ToolOutput[] {
+  const isDated = (output: ToolOutput): boolean => !Number.isNaN(printedAt(output));
+  const dated = outputs.filter(isDated).sort((a, b) => printedAt(a) - printedAt(b));
+  return outputs.map((output) => (isDated(output) ? (dated.shift() ?? output) : output));
+}
+
 /** Leaves out each output that a later one contradicts: about a daemon, or about quorum. */
 export function keepLastState(outputs: readonly ToolOutput[]): ToolOutput[] {
   const runs = new Map<Daemon, boolean>();

@@ -5,6 +5,7 @@ import type { ToolOutput } from '../../intake/tool-outputs.ts';
 import { statusTextToXml } from '../../pacemaker/status-text.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { readHaStatusText, type HaStatusText } from '../../tool-output/ha-status-text.ts';
+import { printedAt } from './host-timeline.ts';
 
 /** These tools name nodes, and count no votes. */
 interface Roster {
@@ -44,6 +45,9 @@ function readPacemaker(output: ToolOutput): SentStatus | [] {
   }
 }
 
+/** An output that is this much older than the last one cannot complete it. */
+const SAME_STATE_MS = 2 * 60_000;
+
 /** People run several commands for one state, and some print less than others. The fullest one comes last. */
 export function listLastState(all: readonly SentStatus[]): SentStatus[] {
   const last = all.at(-1);
@@ -51,14 +55,26 @@ export function listLastState(all: readonly SentStatus[]): SentStatus[] {
   const isFull = /^<|Full list of resources/im.test(last.output.text);
   const describe = ({ failedActions = [], nodes, resources }: PacemakerStatus): string[] => [
     ...nodes.flatMap(({ name, nodeId, state }) => (nodeId === null ? [] : `${name} ${state}`)),
-    ...resources.flatMap(({ bundle, id, isClone, nodes: own }) => ((bundle ?? isClone) ? [] : `${id} ${own.join()}`)),
+    ...resources.flatMap(({ bundle, id, isClone, isManaged, nodes: own, state }) =>
+      (bundle ?? isClone) ? [] : `${id} ${own.join()} ${isManaged} ${own.length > 0 && state === 'failed'}`,
+    ),
     ...resources.flatMap(({ nodes: own, promotedOn }) => [...own, ...promotedOn.map((node) => `promoted ${node}`)]),
     ...failedActions.map(({ node, operation, resource }) => `${resource} ${operation} ${node}`),
   ];
   const told = new Set(describe(last));
   const isSameState = (status: PacemakerStatus): boolean => {
     const own = new Set(describe(status));
+    // These nodes come first in the list, so a copy that is cut off would have them.
+    const hasRecovered =
+      /Current DC|Online: ?\[/.test(last.output.text) &&
+      status.nodes.some(
+        ({ name, nodeId, state }) =>
+          nodeId !== null && state !== 'online' && state !== 'offline' && !told.has(`${name} ${state}`),
+      );
+    const isOld = printedAt(last.output) - printedAt(status.output) > SAME_STATE_MS && own.size > told.size;
     return (
+      !hasRecovered &&
+      !isOld &&
       [...told].every((fact) => own.has(fact)) &&
       (last.dc === '' || status.dc === last.dc) &&
       (!isFull || own.size === told.size)

@@ -129,7 +129,8 @@ export function findMemberships(
       (a, b) =>
         BASES.indexOf(a.own.basis) - BASES.indexOf(b.own.basis) ||
         (b.own.tool.ringId?.sequence ?? 0) - (a.own.tool.ringId?.sequence ?? 0) ||
-        a.own.unsure.length - b.own.unsure.length,
+        a.own.unsure.length - b.own.unsure.length ||
+        timeOf(b.host) - timeOf(a.host),
     );
   const isOld = ({ host, own }: (typeof bestFirst)[number]): boolean =>
     bestFirst.some(

@@ -2,7 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { isExample } from '../../health/observation/configured-cluster.ts';
-import { isStandInId, STAND_IN_ID } from '../../health/observation/partial-facts.ts';
+import { isStandInId, STAND_IN_ID, UNNAMED_NODE } from '../../health/observation/partial-facts.ts';
 import type { PrintedTrouble } from '../../health/observation/printed-trouble.ts';
 import type { Excerpt } from '../../intake/reports.ts';
 import type { ToolOutput } from '../../intake/tool-outputs.ts';
@@ -10,10 +10,10 @@ import { err, ok, type Result } from '../../result.ts';
 import { listLastState } from './manager-status.ts';
 import { dateOf, findMemberships, timeOf, type Memberships, type PlacedHost } from './memberships.ts';
 import { observeHost, type Cluster } from './observe-host.ts';
-import { findDevices, outputsOf } from './report-answers.ts';
+import { findDevices, lastTextOf, outputsOf } from './report-answers.ts';
 import { isOfCluster, listSentHosts, type SentConf } from './sent-hosts.ts';
 import { findLocalId, findNode, groupByCluster, listNodes, readConf, readHost, withNamedNodes } from './sent-nodes.ts';
-import { UNNAMED_NODE, type ReadHost } from './sent-nodes.ts';
+import type { ReadHost } from './sent-nodes.ts';
 import { listSentTrouble, listUnplacedTrouble } from './sent-trouble.ts';
 import type { ShownObservation } from './shown-facts.ts';
 
@@ -115,8 +115,8 @@ function placeHosts(cluster: Cluster): { placed: PlacedHost[]; rest: ReadHost[] 
   return { placed, rest: runsExample(cluster) ? [...hosts] : (byNode.get(undefined) ?? []) };
 }
 
-const nameOf = ({ hostname, localId, ownWord, roster }: ReadHost): string =>
-  hostname ?? ownWord ?? (localId === null ? (roster?.speaker ?? 'an unnamed node') : `node ${localId}`);
+const nameOf = ({ hostname, localId, ownWord }: ReadHost): string =>
+  hostname ?? ownWord ?? (localId === null ? 'an unnamed node' : `node ${localId}`);
 
 function whyUnused({ conf, hostname, outputs, parts, source }: ReadHost): string {
   const subject = `The ${source}${hostname === null ? '' : ` of ${hostname}`}`;
@@ -172,7 +172,15 @@ function observeCluster(cluster: Cluster, placed: readonly PlacedHost[], nowMs: 
       current.filter(({ hasChanged }) => hasChanged),
       (names) => `The outputs of ${names} show several states, and only the last one is used.`,
     ),
-    ...note(outdated, (names) => `The output of ${names} is older than the others, and is not used.`),
+    ...note(
+      outdated,
+      (names) =>
+        `The output of ${names} is older than the others or contradicts them, so it does not count for the state.`,
+    ),
+    ...note(
+      current.filter((host) => /^node/m.test(host.linksText) && !/^node/m.test(lastTextOf(host, 'links'))),
+      (names) => `The links of ${names} are taken from an earlier output, because the last one lists no nodes.`,
+    ),
     ...note(
       current.filter(({ tool }) => tool?.members.length === 0),
       (names) => `The output of ${names} lacks rows of "Membership information".`,
@@ -186,7 +194,11 @@ function observeCluster(cluster: Cluster, placed: readonly PlacedHost[], nowMs: 
       isOutdated: outdated.includes(host),
     })),
   );
-  return { hosts, notes, troubles, unread: placed.flatMap((host) => listUnread(host, cluster)) };
+  // A stand-in whose output does not count would look like a sign of life of its node.
+  const shown = hosts.filter(
+    (_, index) => current.length === 0 || !outdated.some((host) => host.isProxy && host === placed[index]),
+  );
+  return { hosts: shown, notes, troubles, unread: placed.flatMap((host) => listUnread(host, cluster)) };
 }
 
 function withTroubles(host: PartialHost, troubles: readonly PrintedTrouble[]): PartialHost {
@@ -270,6 +282,11 @@ export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Re
   if (hosts.length === 0) return err(notes[0] ?? 'The files have no status of a node.');
   if (free.some(({ text }) => !files.has(text)))
     notes.push('A copy of corosync.conf is not used, because it is older, incomplete or of another cluster.');
-  const date = all.flatMap((host) => dateOf(host) ?? []).at(-1) ?? null;
+  const date =
+    all
+      .filter(dateOf)
+      .sort((a, b) => timeOf(a) - timeOf(b))
+      .map(dateOf)
+      .at(-1) ?? null;
   return ok({ hosts, date, notes: [...new Set(notes), ...describeUnused(excerpts, unread)] });
 }

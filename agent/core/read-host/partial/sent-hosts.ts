@@ -138,7 +138,8 @@ export function listSentHosts(excerpts: readonly Excerpt[]) {
       hosts.push({ source, hostname, localId: null, ownWord: null, ...ids.at(-1), outputs: [...outputs], parts });
       continue;
     }
-    for (const output of outputs) {
+    // A log says nothing about the present state of a host.
+    for (const output of outputs.filter(({ kind }) => kind !== 'log')) {
       const found: SentHost = { ...toHost([]), hostname: findHostName(output, outputs), ...identify(output) };
       if (found.hostname === null && output.kind !== 'quorum' && output.kind !== 'links') {
         if (output.kind === 'conf') confs.push(toSentConf(output));

@@ -3,12 +3,12 @@ import { familyOf } from '../../conf/address.ts';
 import { model, parse, type ConfNode, type CorosyncConf } from '../../conf/index.ts';
 import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../../health/observation/configured-cluster.ts';
-import { isStandInId } from '../../health/observation/partial-facts.ts';
+import { isStandInId, UNNAMED_NODE } from '../../health/observation/partial-facts.ts';
 import type { Daemon } from '../../intake/known-errors.ts';
 import type { ToolOutput } from '../../intake/tool-outputs.ts';
 import { readCmap } from '../../tool-output/read-cmap.ts';
 import { readCfgTool } from '../observation/read-tools.ts';
-import { findStopped, keepLastState } from './host-timeline.ts';
+import { findStopped, keepLastState, sortByDate } from './host-timeline.ts';
 import { readManagerStatus, type ManagerStatus } from './manager-status.ts';
 import { readHostStatus, toSentConf, type HostStatus, type SentConf, type SentHost } from './sent-hosts.ts';
 
@@ -51,10 +51,9 @@ function isSameQuestion(a: ToolOutput, b: ToolOutput): boolean {
 }
 
 export function readHost(sent: SentHost): ReadHost {
-  const host = { ...sent, outputs: keepLastState(sent.outputs) };
+  const host = { ...sent, outputs: keepLastState(sortByDate(sent.outputs)) };
   const { outputs, parts, source } = host;
   const status = readHostStatus(host);
-  const hasChanged = status.hasChanged || outputs.length < sent.outputs.length;
   const stopped = outputs.flatMap((output) => findStopped(output) ?? []);
   const confs = [
     ...(parts.conf === undefined ? [] : [{ text: parts.conf, isShared: source === 'pvereport', isFragment: false }]),
@@ -67,8 +66,14 @@ export function readHost(sent: SentHost): ReadHost {
   const ofPcs = outputs.flatMap(({ text: own }) => /^\s*Cluster name: (\S+)/.exec(own)?.[1] ?? []);
   const clusterName = named.at(-1) ?? conf?.totem.clusterName ?? ofPcs.at(-1) ?? null;
   const manager = readManagerStatus(outputs, parts.members);
+  const hasChanged =
+    status.hasChanged ||
+    outputs.length < sent.outputs.length ||
+    (source === 'status output' && manager.replaced.some(({ kind }) => kind === 'pacemaker'));
+  // A later output that is cut off does not replace the one that gives the facts.
   const isReplaced = (output: ToolOutput, index: number): boolean =>
     ['quorum', 'links', 'unit'].includes(output.kind) &&
+    ![status.linksText, status.quorumText].some((used) => used.includes(output.text)) &&
     outputs.slice(index + 1).some((later) => isSameQuestion(output, later));
   const earlier = [
     ...sent.outputs.filter((output) => !outputs.includes(output)),
@@ -149,9 +154,6 @@ interface NamedNode {
   /** It is in no table of members, so it is none of the nodes that such a table has by address. */
   readonly isOut: boolean;
 }
-
-/** Stands for the name of a host that has none in the text. */
-export const UNNAMED_NODE = 'the node';
 
 /**
  * Adds the nodes that are known only by name, unless they may be among those that are known only by id. `firstId`: the first free
