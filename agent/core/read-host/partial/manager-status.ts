@@ -62,7 +62,7 @@ export function listLastState(all: readonly SentStatus[]): SentStatus[] {
     ...failedActions.map(({ node, operation, resource }) => `${resource} ${operation} ${node}`),
   ];
   const told = new Set(describe(last));
-  const isSameState = (status: PacemakerStatus): boolean => {
+  const isSameState = (status: SentStatus): boolean => {
     const own = new Set(describe(status));
     // These nodes come first in the list, so a copy that is cut off would have them.
     const hasRecovered =
