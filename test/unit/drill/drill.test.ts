@@ -236,6 +236,46 @@ test('a node that keeps the quorum of Corosync is not isolated', () => {
   assert.match(refusalsWith(ISOLATE, { conf: setValue(withLms, 'quorum', 'wait_for_all', '1') }), /may keep the votes/);
 });
 
+test('one of two nodes is isolated only if a fixed delay favors the other', () => {
+  const planPair = (devices: Record<string, Record<string, string>>, properties = {}, waitForAll = '1') => {
+    const resources = [
+      ...Object.entries(devices).map(([id, parameters]) => ({ id, agent: 'stonith:fence_ipmilan', parameters })),
+      ...RESOURCES.slice(1),
+    ];
+    const pair = assessAnswers({
+      ...ANSWERS,
+      monitor: formatMonitor(resources).replace(/<node name="db3"[^>]*>/, ''),
+      cib: formatCib(resources, properties),
+      conf: setValue(conf, 'quorum', 'wait_for_all', waitForAll),
+    }).facts;
+    const quorum = { quorate: true, expectedVotes: 2, totalVotes: 2, quorum: 1, flags: ['2Node'] };
+    const cluster = { ...pair.cluster, nodes: pair.cluster.nodes.slice(0, 2), quorum };
+    return plan(ISOLATE, { facts: { ...pair, cluster } });
+  };
+  const each = (first = {}, second = {}) => ({
+    one: { pcmk_host_list: 'db1', ...first },
+    two: { pcmk_host_list: 'db2', ...second },
+  });
+  const favoring = each({}, { pcmk_delay_base: '15s' });
+  for (const devices of [favoring, each({}, { delay: '15' }), { both: { pcmk_delay_base: 'db1:1s;DB2:16s' } }]) {
+    const { forecast, refusals, warnings } = planPair(devices);
+    assert.deepEqual(refusals, []);
+    assert.match(warnings.join(), /gives db2 a lead of 15 s/);
+    assert.doesNotMatch(forecast.basis, /delay of up to 1[56] s/);
+  }
+  assert.match(planPair(each({ pcmk_delay_base: '15s' })).refusals.join(), /Isolate db2 instead/);
+  for (const { refusals } of [
+    planPair(each()),
+    planPair(each({}, { pcmk_delay_base: '5s' })),
+    planPair(each({}, { pcmk_delay_max: '60s' })),
+    planPair({ both: { pcmk_delay_base: '30s' } }),
+    planPair({ ...favoring, spare: { pcmk_host_list: 'db2' } }),
+    planPair(favoring, { 'priority-fencing-delay': '30s' }),
+  ])
+    assert.match(refusals.join(), /either side could fence the other/);
+  assert.match(planPair(favoring, {}, '0').refusals.join(), /wait_for_all is off/);
+});
+
 test('a drill is refused when Corosync would not log it', () => {
   const withLogging = (key: string, value: string) => ({ conf: setValue(conf, 'logging', key, value) });
   const link = { kind: 'link', link: 0, node: null } as const;

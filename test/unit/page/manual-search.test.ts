@@ -12,6 +12,7 @@ const QUERIES: Readonly<Record<string, string>> = {
     cluster split into two partitions; resource active on both nodes`,
   'failed-fencing': `stonith failed; unclean; node UNCLEAN (offline); fencing failed no such device; pending fencing action
     resources not failing over when node loses power; fence_ipmilan timeout; ha stuck in fence state`,
+  'set-up-fencing': `stonith-enabled=false; configure stonith; add ipmi fence device; no stonith resources have been defined`,
   'lost-quorum': `no quorum; cluster not ready - no quorum? (500); lost quorum after power outage; /etc/pve is read-only
     pvecm expected 1; activity blocked; partition WITHOUT quorum; corosync won't start after editing the config`,
   'rename-node': `rename host; change hostname of a cluster node; renaming a pve node; wrong node name`,

@@ -212,13 +212,13 @@ const ENTRIES = {
   'fencing-disabled': {
     ...NO_FENCING,
     explanation: 'Fencing is disabled, so the resources of an isolated node may run twice.',
-    fixSummary: 'Configure a fence device for every node, and test it. *Repair* can then enable fencing.',
+    fixSummary: '[Set up fencing](guides/set-up-fencing.md). If every node already has a tested fence device, *Repair* can enable fencing.',
   },
   'node-unfenceable': {
     ...NO_FENCING,
     explanation: 'Neither a fence device nor a watchdog covers a node, or only offline nodes may use its fence device.',
     fixSummary:
-      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair* does this if it is clear which device is meant. If the nodes that may use the device are offline, bring one online.",
+      "Add the node's name to `pcmk_host_list` or `pcmk_host_map` of an enabled fence device. *Repair* does this if it is clear which device is meant. Otherwise, [set up fencing](guides/set-up-fencing.md). If the nodes that may use the device are offline, bring one online.",
   },
   'fence-device-failed': {
     ...NO_FENCING,

@@ -15,9 +15,12 @@ import { until } from '../../../../agent/os/wait.ts';
 import { askDevice, deviceTrier, fenceParameters } from '../../../../agent/pacemaker/fencing/ask-device.ts';
 import { fencingOfNewNode } from '../../../../agent/core/pacemaker/fencing/node-devices.ts';
 import { fencingTimes } from '../../../../agent/core/conf/watchdogs/times.ts';
-import { presentConfiguration, putIntoConfiguration } from '../../../../agent/pacemaker/pacemaker.ts';
+import { presentConfiguration, putIntoConfiguration, setProperty } from '../../../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../../../agent/pacemaker/run-command.ts';
 import { deviceXml } from '../../../../agent/core/pacemaker/written.ts';
+import { TrialHost } from '../../../../electron/host/drivers/adopted/trial/trial-host.ts';
+import { storeStep } from '../../../../electron/host/drivers/pacemaker/fence-devices/cib-steps.ts';
+import type { SshConnection } from '../../../../electron/host/ssh/connection.ts';
 import { fieldsOf, USUAL_PARAMETERS } from '../../../../renderer/features/ha/fence-fields.ts';
 import { confOf } from '../../../unit/ha/sbd-cluster.ts';
 import { whyNoNamespaces } from '../../namespaces.ts';
@@ -130,6 +133,25 @@ function suite(): void {
     await assert.rejects(storeDevices([device]), /Pacemaker did not store password as entered/);
   });
 
+  void test('the step of the app restores the former devices, also in an opt-in cluster', async () => {
+    const ssh: Pick<SshConnection, 'exec'> = {
+      async exec(script, input) {
+        const { status, stderr, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8', input: input as Buffer });
+        return { code: status ?? 1, stdout, stderr };
+      },
+    };
+    await setProperty('symmetric-cluster', 'false');
+    const former = await presentConfiguration();
+    const devices = ['pve1', 'pve5'].map((node) => ({ node, agent: 'fence_redfish', options: { password: PASSWORD } }));
+    const step = storeStep(new TrialHost('pve1', 1, ssh as SshConnection), devices, former);
+    const context = { log: () => undefined, passwords: {} };
+    await step.run(context);
+    assert.deepEqual(await stored('fence-pve1'), { ...(await stored('fence-pve5')), pcmk_host_list: 'pve1' });
+    assert.match(await runToolWell('cibadmin', ['--query', '--scope', 'constraints']), /fence-pve5-allowed/);
+    await step.undo?.run(context);
+    assert.deepEqual(await presentConfiguration(), former);
+  });
+
   void test('the wait for a watchdog is only lengthened, and only where Pacemaker has one', async () => {
     const times = (askedS: number) => fencingTimes({ conf: confOf(3), askedS });
     const waits = async (): Promise<string> => {
@@ -165,5 +187,5 @@ else
       killSignal: 'SIGKILL',
     });
     assert.equal(status, 0, stdout + stderr);
-    assert.match(stdout, /^# pass 8$/m);
+    assert.match(stdout, /^# pass 9$/m);
   });
