@@ -113,7 +113,8 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
       const hasEnded = async (): Promise<boolean> => {
         const drill = find()?.drill?.last;
         if (drill?.outcome) return true;
-        const { headline, isSound = true } = find()?.health ?? {};
+        const { headline, isSound = true, level } = find()?.health ?? {};
+        assert.notEqual(level, 'split-brain', headline);
         if (!isSound && headline !== alarm) log(`alarm: ${(alarm = headline)}`);
         if (drill === undefined || drill.waitsFor === seen) return false;
         log((seen = drill.waitsFor) ?? '');

@@ -12,11 +12,19 @@ import type { ReportedFacts } from './facts.ts';
 
 const SHUTDOWN_LABELS = { stopping: 'Shutting down', off: 'Shut down', starting: 'Starting' } as const;
 
+/** Both of two nodes have quorum until the isolated one is fenced, and each reports the other as lost (drill/fence-race.ts). */
+const isPlannedRace = ({ contest, nodes, operation, quorum }: ReportedFacts): boolean =>
+  operation?.expects?.kind === 'node' &&
+  contest?.kind === 'split-brain' &&
+  nodes.length === 2 &&
+  quorum.flags.includes('2Node');
+
 /** Returns the expectation of the running operation, if it covers all that the membership lacks. */
 function findExpectation(cluster: ReportedFacts): Expectation | null {
   const { contest, linksDown, nodes, operation, qdeviceAway, quorum, reporter } = cluster;
   const expects = operation?.expects;
   if (expects === undefined || expects.kind === 'shutdown') return expects ?? null;
+  if (isPlannedRace(cluster)) return expects;
   const target = expects.kind === 'qdevice' ? null : expects.node;
   const targetId = nodes.find(({ name }) => name === target)?.nodeId;
   const isAnnounced = ({ link, nodes: ends }: (typeof linksDown)[number]): boolean =>
@@ -54,7 +62,11 @@ function isPlanned(found: Finding, expects: Expectation): boolean {
 export function excusePlannedFaults(findings: readonly Finding[], cluster: ReportedFacts): readonly Finding[] {
   const expects = findExpectation(cluster);
   if (expects === null) return findings;
-  const planned = findings.filter((found) => withEffects(found).every((own) => isPlanned(own, expects)));
+  const isExcused = (found: Finding): boolean =>
+    isPlannedRace(cluster)
+      ? found.severity !== 'info' && !found.workloads?.some(isDoubleStart)
+      : isPlanned(found, expects);
+  const planned = findings.filter((found) => withEffects(found).every(isExcused));
   const notes = [...Map.groupBy(worstFirst(planned), ({ check = CHANGING.check }) => check)].map(([check, same]) => {
     const message = expects.kind === 'shutdown' ? expects.message : `Expected during the drill: ${same[0]?.lead}`;
     return { ...reportFault(CHANGING, { message, severity: 'info', impact: 'off' }), check };
