@@ -15,7 +15,10 @@ const withChecksum = (...bytes: number[]): number[] => [...bytes, -bytes.reduce(
 function refuse(packet: Buffer): Buffer | null {
   const [responder = 0, netFn = 0, , requester = 0, sequence = 0, command] = packet.subarray(16);
   if (packet[4] !== 6 || packet[5] !== 0 || command !== GET_CIPHER_SUITES) return null;
-  const answer = [...withChecksum(requester, netFn | 4), ...withChecksum(responder, sequence, command, INVALID_COMMAND)];
+  const answer = [
+    ...withChecksum(requester, netFn | 4),
+    ...withChecksum(responder, sequence, command, INVALID_COMMAND),
+  ];
   return Buffer.from([...packet.subarray(0, 14), answer.length, 0, ...answer]);
 }
 

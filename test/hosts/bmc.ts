@@ -21,7 +21,7 @@ export class Bmcs {
   readonly fenced: string[] = [];
   readonly #hosts: readonly Host[];
   readonly #folder = mkdtempSync(join(tmpdir(), 'ringmaster-bmc-'));
-  readonly #simulators: ChildProcess[] = [];
+  readonly #children: ChildProcess[] = [];
   readonly #served = new Map<Host, number>();
   #timer: NodeJS.Timeout | undefined;
 
@@ -42,13 +42,19 @@ export class Bmcs {
       await onSwitches(lab.onSwitches(['ip', 'address', 'add', `${address}/24`, 'dev', 'switch']));
       const folder = join(bmcs.#folder, host.name);
       mkdirSync(folder);
-      const [program, ...args] = endsWithUs(lab.onSwitches(writeIpmiSim(folder, address, BMC_LOGIN.password)));
-      const simulator = spawn(program, args, { stdio: 'ignore' });
-      simulator.unref();
-      bmcs.#simulators.push(simulator);
-      const listens = async (): Promise<boolean> =>
-        (await onSwitches(lab.onSwitches(['ss', '-Hlun']))).includes(`${address}:623`);
-      assert.ok(await until(listens, 20_000, 100), `no controller listens at ${address}`);
+      const inner = `127.0.0.${host.number}`;
+      const relay = [process.execPath, join(import.meta.dirname, 'bmc-relay.ts'), address, inner];
+      for (const line of [writeIpmiSim(folder, inner, BMC_LOGIN.password), relay]) {
+        const [program, ...args] = endsWithUs(lab.onSwitches(line));
+        const child = spawn(program, args, { stdio: 'ignore' });
+        child.unref();
+        bmcs.#children.push(child);
+      }
+      const listens = async (): Promise<boolean> => {
+        const sockets = await onSwitches(lab.onSwitches(['ss', '-Hlun']));
+        return [address, inner].every((own) => sockets.includes(`${own}:623`));
+      };
+      assert.ok(await until(listens, 60_000, 100), `no controller listens at ${address}`);
     }
     bmcs.#timer = setInterval(() => hosts.forEach((host) => bmcs.#serve(host)), 100).unref();
     return bmcs;
@@ -66,8 +72,8 @@ export class Bmcs {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    for (const simulator of this.#simulators) simulator.kill('SIGKILL');
-    await until(() => this.#simulators.every(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null), 5000);
+    for (const child of this.#children) child.kill('SIGKILL');
+    await until(() => this.#children.every(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null), 5000);
     rmSync(this.#folder, { recursive: true, force: true });
   }
 

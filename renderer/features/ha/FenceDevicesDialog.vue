@@ -72,7 +72,7 @@ function back(): void {
             commands yourself, on one node.
           </p>
           <template v-for="{ commands, title } in needs.sbd" :key="title">
-            <p class="muted">{{ title }}</p>
+            <p class="recipe">{{ title }}</p>
             <CommandBox v-for="command in commands" :key="command" :command="command" />
           </template>
         </Fold>
@@ -109,3 +109,9 @@ function back(): void {
     </template>
   </Dialog>
 </template>
+
+<style scoped>
+.recipe {
+  margin-top: var(--gap-3);
+}
+</style>

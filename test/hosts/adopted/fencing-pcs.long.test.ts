@@ -140,10 +140,17 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
 
   test('a drill isolates only the node that the delay does not favor, and its controller resets it', async () => {
     const requestFor = (node: string) => ({ fault: { kind: 'isolate', node } as const, guests: null, watch: null });
-    assert.match((await app.api.planDrill(view().id, requestFor('hp1'))).refusals.join(), /Isolate hp2 instead/);
-    const { refusals, warnings } = await app.api.planDrill(view().id, requestFor('hp2'));
-    assert.deepEqual(refusals, []);
-    assert.match(warnings.join(), /gives hp1 a lead of 15 s/);
+    const planFor = (node: string) => app.api.planDrill(view().id, requestFor(node));
+    // The checks need a moment after the change.
+    let plan = await planFor('hp2');
+    await until(
+      async () => plan.refusals.length === 0 || (plan = await planFor('hp2')).refusals.length === 0,
+      75_000,
+      3000,
+    );
+    assert.deepEqual(plan.refusals, []);
+    assert.match(plan.warnings.join(), /gives hp1 a lead of 15 s/);
+    assert.match((await planFor('hp1')).refusals.join(), /Isolate hp2 instead/);
     const workloads = (view().workloads ?? []).map(({ id }) => id);
     await app.api.startDrill(view().id, requestFor('hp2'), { clusterName: 'web', workloads });
     assert.ok(await until(() => Boolean(find()?.drill?.last.outcome), 420_000, 500));
@@ -154,7 +161,7 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
 
   test('no password is in an argument list, or in anything that the app stores or exports', async () => {
     const { id } = view();
-    const [drill = assert.fail()] = await app.api.drills(id);
+    const drills = await app.api.drills(id);
     const files = readdirSync(settings, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
     const ofNodes = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((host) => host.runOnConsole(script)));
@@ -170,7 +177,7 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
       commands: await app.api.exportCommandLog({}),
       capture: await app.api.saveCapture(id),
       bundle: gunzipSync(Buffer.concat(await Promise.all(pieces))).toString(),
-      drill: await app.api.drillReport(id, drill.id, 'html'),
+      drills: await Promise.all(drills.map((drill) => app.api.drillReport(id, drill.id, 'html'))),
     };
     assert.match(texts.arguments.join(), /cibadmin --modify --allow-create --scope configuration --xml-pipe/);
     assert.match(JSON.stringify(texts.commands), /fence_ipmilan[^]*--xml-pipe/);

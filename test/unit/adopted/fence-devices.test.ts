@@ -43,7 +43,13 @@ interface Scene {
   readonly password?: string;
 }
 
-const readPresent = ({ featureSet = '3.20.1', nodes = ['n1', 'n2'], properties = {}, resources = '', topology = '' }: Scene) =>
+const readPresent = ({
+  featureSet = '3.20.1',
+  nodes = ['n1', 'n2'],
+  properties = {},
+  resources = '',
+  topology = '',
+}: Scene) =>
   readPresentFencing(
     `<cib crm_feature_set="${featureSet}"><configuration><crm_config><cluster_property_set>${pairs(properties)}</cluster_property_set></crm_config>
 <resources>${resources}</resources><fencing-topology>${topology}</fencing-topology></configuration></cib>`,
@@ -79,16 +85,24 @@ test('fencing is enabled last, under each name that switches it off', async () =
 test('only two nodes without a delay get one', async () => {
   assert.match((await plan({})).commands, /--resource fence-n1 --set-parameter pcmk_delay_base --parameter-value 15s/);
   const own = deviceXml({ node: 'n2', agent: 'fence_ipmilan', options: { pcmk_delay_max: '20' } });
-  for (const scene of [{ nodes: ['n1', 'n2', 'n3'] }, { properties: { 'priority-fencing-delay': '30s' } }, { resources: own }])
+  for (const scene of [
+    { nodes: ['n1', 'n2', 'n3'] },
+    { properties: { 'priority-fencing-delay': '30s' } },
+    { resources: own },
+  ])
     assert.doesNotMatch((await plan(scene)).commands, /pcmk_delay/);
   const shared = foreign('pdu', { pcmk_host_map: 'n1:1;n2:2' });
-  assert.match((await plan({ resources: shared })).commands, /^crm_resource --resource pdu --set-parameter pcmk_delay_max/);
+  assert.match(
+    (await plan({ resources: shared })).commands,
+    /^crm_resource --resource pdu --set-parameter pcmk_delay_max/,
+  );
 });
 
 test('a node keeps the power device of another tool, which counts in the tests', async () => {
   const withDevice = (id: string, options: Record<string, string>, type?: string) =>
     plan({ resources: foreign(id, { pcmk_host_list: 'n1', ...options }, type) });
-  for (const id of ['bmc', 'fence-n1']) assert.match((await withDevice(id, { ip: 'bmc-n1' })).titles, /^Save fence-n2$/m);
+  for (const id of ['bmc', 'fence-n1'])
+    assert.match((await withDevice(id, { ip: 'bmc-n1' })).titles, /^Save fence-n2$/m);
   assert.match((await withDevice('bmc', { ip: 'bmc-n2' })).failures, /control the same machine/);
   assert.match((await withDevice('dump', {}, 'fence_kdump')).titles, /^Save fence-n1 and fence-n2$/m);
   assert.match((await withDevice('fence-n2', { ip: 'bmc-n1' })).failures, /Another resource has the name fence-n2/);

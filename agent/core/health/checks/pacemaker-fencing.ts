@@ -341,7 +341,7 @@ export function checkFencing(cluster: PacemakerCluster): Finding[] {
           message:
             'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.',
           evidence: [{ node: nameOf(status.dc ?? ''), text: `${property} is false. Resources: ${resources}.` }],
-          remedy: enableFencing(cluster, property) ?? { text: setUp, command: SHOW_STATUS, action: SET_UP_FENCING },
+          remedy: enableFencing(cluster, property) ?? { text: setUp, action: SET_UP_FENCING },
         }),
       ];
   // Without resources, nothing depends on fencing yet.

@@ -212,7 +212,8 @@ const ENTRIES = {
   'fencing-disabled': {
     ...NO_FENCING,
     explanation: 'Fencing is disabled, so the resources of an isolated node may run twice.',
-    fixSummary: '[Set up fencing](guides/set-up-fencing.md). If every node already has a tested fence device, *Repair* can enable fencing.',
+    fixSummary:
+      '[Set up fencing](guides/set-up-fencing.md). If every node already has a tested fence device, *Repair* can enable fencing.',
   },
   'node-unfenceable': {
     ...NO_FENCING,

@@ -21,6 +21,8 @@ export const askParameters = async (run: RunAgent, agent: string): Promise<Fence
   readParameters(agent, (await ask(run, agent, 'metadata')).stdout);
 
 const OFF = 2;
+/** The agents of the package fence-agents begin an error with its time and level. */
+const LOG_PREFIX = /^[\d-]+ [\d:,]+ ERROR: (?:Failed: )?/;
 
 export async function askDeviceWith(
   run: RunAgent,
@@ -40,7 +42,7 @@ export async function askDeviceWith(
     const { code, stderr, stdout } = await ask(run, agent, 'status', own);
     if (code !== 0 && code !== OFF)
       return silent(
-        withoutSecrets(`${stderr}\n${stdout}`, options).trim().split('\n').at(-1) ||
+        withoutSecrets(`${stderr}\n${stdout}`, options).trim().split('\n').at(-1)?.replace(LOG_PREFIX, '') ||
           `${agent} exited with ${code ?? 'a signal'}`,
       );
     const listed = plugOption === null ? null : await ask(run, agent, 'list', own);

@@ -136,7 +136,10 @@ function suite(): void {
   void test('the step of the app restores the former devices, also in an opt-in cluster', async () => {
     const ssh: Pick<SshConnection, 'exec'> = {
       async exec(script, input) {
-        const { status, stderr, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8', input: input as Buffer });
+        const { status, stderr, stdout } = spawnSync('sh', ['-c', script], {
+          encoding: 'utf8',
+          input: input as Buffer,
+        });
         return { code: status ?? 1, stdout, stderr };
       },
     };

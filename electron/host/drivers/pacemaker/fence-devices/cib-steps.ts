@@ -68,9 +68,13 @@ export function storeStep(host: TrialHost, devices: readonly WrittenDevice[], be
   };
 }
 
-export function delayStep(host: TrialHost, { devices, favored, option, seconds }: PairDelay): HostStep {
+export function delayStep(host: TrialHost, { devices, favored, option, seconds, set }: PairDelay): HostStep {
   const onEach = (change: string): string =>
-    devices.map((id) => `crm_resource --resource ${quote(id)} ${change}`).join(' && ');
+    devices
+      .map(
+        (id) => `crm_resource --resource ${quote(id)} ${change}${set === undefined ? '' : ` --set-name ${quote(set)}`}`,
+      )
+      .join(' && ');
   return {
     ...commandStep(host, {
       id: 'delay-fencing',

@@ -83,6 +83,8 @@ export interface PairDelay {
   readonly devices: readonly string[];
   readonly option: 'pcmk_delay_base' | 'pcmk_delay_max';
   readonly seconds: number;
+  /** The attribute set of a device that the app writes. Without its name, crm_resource would add a second one. */
+  readonly set?: string;
   /** The node that survives a split. Null with a random delay. */
   readonly favored: string | null;
 }
@@ -102,7 +104,8 @@ export function planPairDelay({ configuration, nodes }: PresentFencing, preferre
   const other = nodes.find((node) => node !== favored);
   if (nodes.length !== 2 || isDelayed || favored === undefined || other === undefined) return null;
   const devices = favored.kept.length === 0 ? [deviceId(favored.name)] : favored.kept.map(({ id }) => id);
+  const set = favored.kept.length === 0 && { set: `${deviceId(favored.name)}-options` };
   return favored.kept.some((device) => other.kept.includes(device))
     ? { devices, option: 'pcmk_delay_max', seconds: 2 * PAIR_DELAY_S, favored: null }
-    : { devices, option: 'pcmk_delay_base', seconds: PAIR_DELAY_S, favored: favored.name };
+    : { devices, option: 'pcmk_delay_base', seconds: PAIR_DELAY_S, favored: favored.name, ...set };
 }
