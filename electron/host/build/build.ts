@@ -73,6 +73,16 @@ export async function planBuild(
   return (await prepareBuild(context, hostIds, request, notRunning)).plan;
 }
 
+async function describeRemains({ nodes }: Design): Promise<string> {
+  const readings = await Promise.allSettled(nodes.map(({ link }) => link.reread()));
+  const unread = nodes.filter((_, index) => readings[index]?.status === 'rejected').map(({ name }) => name);
+  if (unread.length > 0) return `The state of ${listed(unread)} is unknown. ${HOW_TO_CONTINUE}`;
+  const members = nodes.flatMap(({ link, name }) => (link.engine === null ? [] : name));
+  return members.length === 0
+    ? 'No cluster was created. Installed packages remain.'
+    : `The unfinished cluster remains on ${listed(members)}. ${HOW_TO_CONTINUE}`;
+}
+
 /** A refused build leaves no record, because the record of a failed one permits the next to continue on a cluster. */
 export async function buildCluster(
   context: DriverContext,
@@ -101,13 +111,7 @@ export async function buildCluster(
     try {
       await run({ onStep: step, signal, author: author(), onOutcome: addToResult }, answers);
     } catch (error) {
-      await Promise.allSettled(nodes.map(({ link }) => link.reread()));
-      const members = nodes.flatMap(({ link, name }) => (link.engine === null ? [] : name));
-      const state =
-        members.length === 0
-          ? 'No cluster was created. Installed packages remain.'
-          : `The unfinished cluster remains on ${listed(members)}. ${HOW_TO_CONTINUE}`;
-      throw new Error(`${fullSentence(error)} ${state}`, { cause: error });
+      throw new Error(`${fullSentence(error)} ${await describeRemains(design)}`, { cause: error });
     }
   });
 }

@@ -137,7 +137,7 @@ export class NewCluster {
       await link.reread();
       const { engine } = link;
       if (engine?.quorum.quorate !== true) return `${name} has no quorum`;
-      const online = engine.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
+      const online: number[] = engine.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
       const missing = nodes.filter(({ nodeId }) => !online.includes(nodeId)).map((node) => node.name);
       if (missing.length > 0) return `${name} does not see ${listed(missing)}`;
       const down = engine.links.find(({ state }) => state === 'down');

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/core/conf/index.ts';
 import { renewDevice, whyNotRenewed } from '../../../agent/core/conf/predicted-conf.ts';
-import type { CreateRequest } from '../../../agent/rpc/api.ts';
 import type { Check } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
 import * as server from '../../../electron/host/drivers/adopted/qdevice/rules.ts';
@@ -124,54 +123,22 @@ describe('a QDevice', () => {
 });
 
 describe('pvecm create', () => {
-  const host: creation.CreationFacts = {
-    name: 'pve1',
-    version: '9.1.6',
-    isMounted: true,
-    isInCluster: false,
-    addresses: ['192.0.2.1', '2001:db8::1'],
-    resolved: new Map([
-      ['', ['192.0.2.1']],
-      ['ring', ['192.0.2.1']],
-      ['local', ['127.0.1.1']],
-    ]),
-  };
-  const request: CreateRequest = {
-    clusterName: 'virt',
-    engine: 'corosync',
-    links: [],
-    linkMode: null,
-    nodeId: null,
-    votes: 1,
-  };
-  const linksTo = (...addresses: string[]): Pick<CreateRequest, 'links'> => ({
-    links: addresses.map((address, link) => ({ link, address, priority: null })),
-  });
-  const refusal = (change: Partial<CreateRequest>, state: Partial<creation.CreationFacts> = {}): string =>
-    failures(creation.checkCreation({ ...host, ...state }, { ...request, ...change }));
+  const host: creation.CreationFacts = { name: 'pve1', version: '9.1.6', isMounted: true, isInCluster: false };
+  const refusal = (state: Partial<creation.CreationFacts>): string =>
+    failures([creation.checkFirstNode({ ...host, ...state })]);
 
-  test('takes the defaults, host names and any spelling of an IPv6 address', () => {
-    assert.equal(refusal({}), '');
-    assert.equal(refusal({ ...linksTo('ring', '2001:db8:0::1'), linkMode: 'passive' }), '');
-    assert.equal(creation.formatCreateCommand(request), 'pvecm create virt');
-    assert.equal(creation.formatCreateCommand({ ...request, clusterName: 'a;b' }), "pvecm create 'a;b'");
-  });
-
-  test('refuses each field that pvecm would drop or Corosync could not use', () => {
-    assert.match(refusal({ linkMode: 'active' }), /always writes link_mode: passive/);
-    assert.match(refusal({ votes: 0 }), /at least one vote/);
-    assert.match(refusal({ nodeId: 65_536 }), /at most 65535/);
-    assert.match(refusal({ clusterName: 'a-name-of-sixteen' }), /the maximum is 15/);
-    assert.match(refusal(linksTo('192.0.2.2')), /not an address of pve1/);
-    assert.match(refusal(linksTo('local')), /loopback/);
-    assert.match(refusal(linksTo('unknown')), /does not resolve/);
-    assert.match(refusal(linksTo('192.0.2.1', '192.0.2.1')), /same address/);
+  test('quotes the name, and passes the links and the node ID', () => {
+    const links = [{ link: 1, address: '192.0.2.1', priority: 5 }];
+    assert.equal(
+      creation.formatCreateCommand({ clusterName: 'a;b', links, nodeId: 3 }),
+      "pvecm create 'a;b' --link1 192.0.2.1,priority=5 --nodeid 3",
+    );
   });
 
   test('refuses a host that is not ready', () => {
-    assert.match(refusal({}, { isMounted: false }), /not mounted/);
-    assert.match(refusal({}, { version: '5.4-3' }), /Corosync 2/);
-    assert.match(refusal({}, { resolved: new Map() }), /host name pve1 does not resolve/);
+    assert.equal(refusal({}), '');
+    assert.match(refusal({ isMounted: false }), /not mounted/);
+    assert.match(refusal({ version: '5.4-3' }), /Corosync 2/);
   });
 });
 

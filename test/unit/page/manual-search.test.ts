@@ -31,6 +31,7 @@ const QUERIES: Readonly<Record<string, string>> = {
     edit corosync.conf safely; nodes reboot during backup`,
   'encrypted-knet': `udpu to knet; enable corosync encryption; upgrade to corosync 3.2; Invalid transport type`,
   'design-file': `validate corosync.conf; corosync.conf example; check config syntax`,
+  'build-cluster': `create a new cluster; first cluster; two-node cluster from scratch; pcs cluster setup`,
   connect: `connect to my proxmox cluster; getting started; manage existing pacemaker cluster`,
 };
 

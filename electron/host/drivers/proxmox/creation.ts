@@ -1,15 +1,13 @@
 /** Plans a new Proxmox VE cluster: one host runs "pvecm create", and the others join. */
 import { readScript } from '../../../../agent/os/read-script.ts';
-import { familyOf } from '../../../../agent/core/conf/address.ts';
-import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
-import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
 import {
   runningKeysOf,
   isQuorateHost,
   proxmoxVersionOf,
 } from '../../../../agent/core/health/observation/host-state.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
-import { quote, withValues } from '../../../../agent/core/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { sharedTextOf } from '../../read-host/host-reading.ts';
@@ -21,7 +19,7 @@ import { commandStep } from '../adopted/membership/procedure.ts';
 import type { HostAction, HostStep } from '../adopted/membership/procedure.ts';
 import { until } from '../adopted/wait.ts';
 import { planFirstJoins } from './creation-joins.ts';
-import { checkCreation, formatCreateCommand } from './creation-rules.ts';
+import { checkFirstNode, formatCreateCommand } from './creation-rules.ts';
 import { planDisarmForCreation } from './disarm.ts';
 import { findPvecmError } from './pvecm-output.ts';
 import { connectTo } from '../adopted/membership/node-job.ts';
@@ -34,9 +32,6 @@ const QUORUM_MS = 60_000;
 const AUTHKEY = '/etc/corosync/authkey';
 
 const CREATION_FACTS_SCRIPT = readScript('creation-facts.sh', import.meta.url);
-
-/** One short command, because the page asks while the administrator types. */
-const questionsFor = (names: readonly string[]): string => withValues(CREATION_FACTS_SCRIPT, {}, names);
 
 /** Takes back a creation that failed at any point, also the deletion of old files before it. */
 function undoCreation(link: RemoteHost, backup: Backup): HostAction {
@@ -98,26 +93,13 @@ type FirstNode = Required<Pick<Creation, 'checks' | 'losses' | 'steps'>>;
 
 async function planFirstNode(link: RemoteHost, request: CreateRequest): Promise<FirstNode> {
   const host = connectTo(link);
-  const names = request.links
-    .map(({ address }) => address)
-    .filter((address) => familyOf(address) === null && isHostName(address));
-  const lines = (await host.shell(questionsFor(names), ASK_MS)).split('\n');
-  const valuesOf = (key: string): string[][] =>
-    lines.map((line) => line.split(' ')).flatMap(([first, ...values]) => (first === key ? [values] : []));
-  const resolve = (name: string): string[] =>
-    valuesOf('resolved').flatMap(([address = '', of = '']) => (of === name ? address : []));
-  const checks = checkCreation(
-    {
-      name: host.name,
-      version: link.adopted && proxmoxVersionOf(link.adopted.observation),
-      isMounted: lines.includes('mounted'),
-      isInCluster:
-        lines.includes('in-cluster') || (link.adopted !== null && statusOf(link.adopted.observation) !== null),
-      addresses: valuesOf('address').flat(),
-      resolved: new Map(names.map((name) => [name, resolve(name)])),
-    },
-    request,
-  );
+  const lines = (await host.shell(CREATION_FACTS_SCRIPT, ASK_MS)).split('\n');
+  const check = checkFirstNode({
+    name: host.name,
+    version: link.adopted && proxmoxVersionOf(link.adopted.observation),
+    isMounted: lines.includes('mounted'),
+    isInCluster: lines.includes('in-cluster') || link.engine !== null,
+  });
   // pvecm would reuse the key of an earlier cluster, and pmxcfs keeps a local file that has a higher config_version.
   const oldFiles = [AUTHKEY, LOCAL_CONF].filter((file) => lines.includes(file));
   const backup = backupStep(host, 'before-creation', ['/etc/corosync', '/etc/ssh/sshd_config']);
@@ -138,7 +120,7 @@ async function planFirstNode(link: RemoteHost, request: CreateRequest): Promise<
   ];
   const disarm = planDisarmForCreation(link);
   return {
-    checks: [...checks, ...disarm.checks],
+    checks: [check, ...disarm.checks],
     losses: [
       ...oldFiles.map((file) => `${file} is backed up and replaced.`),
       ...(lines.includes('restricts-root')

@@ -9,7 +9,7 @@ import { model, namesToResolve, parse, setValue, type ConfNode } from '../../../
 import type { ConfTarget } from '../../../../agent/core/conf/new-file.ts';
 import { withProposedNode } from '../../../../agent/core/conf/node-edits.ts';
 import { withQDeviceHost } from '../../../../agent/core/conf/qdevice-edits.ts';
-import type { HostView } from '../../../../electron/host/api.ts';
+import type { ClusterView, HostView, OperationView } from '../../../../electron/host/api.ts';
 import { backend } from '../../../shared/connection/backend.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import { whyNotNow } from '../../../shared/stores/guard.ts';
@@ -47,10 +47,15 @@ export const useBuilding = defineStore('building', () => {
   const freeHosts = computed(() => fleet.freeHosts.filter(({ connection }) => connection.kind === 'connected'));
   const find = (id: string): LocalDocument | null => local.documents.find((document) => document.id === id) ?? null;
 
+  const findBuildOf = ({ members }: ClusterView): OperationView | undefined =>
+    fleet.operations.findLast(
+      ({ hostIds, kind }) => kind === 'create' && members.some(({ hostId }) => hostIds.includes(hostId ?? '')),
+    );
+
   /** With the nodes of the cluster that an unfinished build of this file has left. */
   function listCandidates(document: LocalDocument): HostView[] {
-    const title = `Build the cluster ${confOf(document).totem.clusterName}`;
-    const last = fleet.operations.findLast((operation) => operation.kind === 'create' && operation.title === title);
+    const cluster = fleet.clusters.find(({ name }) => name === confOf(document).totem.clusterName);
+    const last = cluster && findBuildOf(cluster);
     const begun = last === undefined || last.state === 'done' ? [] : last.hostIds;
     return [...new Set([...begun.flatMap((id) => fleet.host(id) ?? []), ...freeHosts.value])];
   }
@@ -177,6 +182,7 @@ export const useBuilding = defineStore('building', () => {
   const isOffered = (document: LocalDocument): boolean => listCandidates(document).length > 0;
 
   return {
+    findBuildOf,
     listCandidates,
     listPlaced,
     targetOf,
