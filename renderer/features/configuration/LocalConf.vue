@@ -9,6 +9,7 @@ import UndoButton from '../../shared/drafts/UndoButton.vue';
 import DiffPane from '../../shared/editor/DiffPane.vue';
 import { useDialogs } from '../../shared/stores/dialogs.ts';
 import { useFleet } from '../../shared/stores/fleet.ts';
+import Banner from '../../shared/ui/Banner.vue';
 import Button from '../../shared/ui/Button.vue';
 import EmptyState from '../../shared/ui/EmptyState.vue';
 import NextStep from '../../shared/ui/NextStep.vue';
@@ -91,7 +92,13 @@ const facts = steady((): ReviewFacts => ({
     (configVersionOf(toSave.value) ?? -1) > (configVersionOf(against.value.text) ?? -1),
   profile: profile.value || undefined,
 }));
-const review = computed(() => reviewChange(text.value, facts.value));
+const awaitsHosts = computed(
+  () => text.value.trim() === '' && document.value !== null && building.isOffered(document.value),
+);
+const review = computed(() => ({
+  ...reviewChange(text.value, facts.value),
+  ...(awaitsHosts.value && { problems: [] }),
+}));
 
 const versionStep = computed(() => {
   const from = configVersionOf(saved.value);
@@ -154,6 +161,9 @@ watch(
       </EmptyState>
       <template v-else>
         <FileNotices :document="document" @compare="editor?.show('compare')" />
+        <Banner v-if="awaitsHosts" tone="accent" class="banner">
+          Drag the hosts from below the diagram into it, or click them. The app drafts the file from their networks.
+        </Banner>
         <FitNotice v-if="building.hasDrops(document)" :document="document" class="banner" />
         <OldDialect v-if="dialect === 'corosync3'" v-model="text" engine="corosync" class="banner" />
         <ConfEditor

@@ -46,7 +46,13 @@ test('two hosts become a cluster by menu and keyboard, but not in read-only mode
   await at('build-drill').waitFor();
   await inAllLooks(view, 'build-demo-done');
   const { facts, members } = demo.cluster('second');
-  assert.deepEqual([members.map(({ state }) => state), facts.links], [['member', 'member'], [0, 1]]);
+  assert.deepEqual(
+    [members.map(({ state }) => state), facts.links],
+    [
+      ['member', 'member'],
+      [0, 1],
+    ],
+  );
   await at('build-drill').click();
   await at('drill-name').waitFor();
   assert.deepEqual(view.complaints, []);

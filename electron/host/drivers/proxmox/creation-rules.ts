@@ -13,7 +13,11 @@ export interface CreationFacts {
   readonly isInCluster: boolean;
 }
 
-export const formatCreateCommand = ({ clusterName, links, nodeId }: Pick<CreateRequest, 'clusterName' | 'links' | 'nodeId'>): string =>
+export const formatCreateCommand = ({
+  clusterName,
+  links,
+  nodeId,
+}: Pick<CreateRequest, 'clusterName' | 'links' | 'nodeId'>): string =>
   quoteAll([
     'pvecm',
     'create',
@@ -33,4 +37,9 @@ function whyNotHost({ isInCluster, isMounted, name, version }: CreationFacts): s
 }
 
 export const checkFirstNode = (facts: CreationFacts): Check =>
-  passOrFail('host', 'Standalone host', whyNotHost(facts), `${facts.name} is not in a cluster. Its guests and settings are kept.`);
+  passOrFail(
+    'host',
+    'Standalone host',
+    whyNotHost(facts),
+    `${facts.name} is not in a cluster. Its guests and settings are kept.`,
+  );
