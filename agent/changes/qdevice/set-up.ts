@@ -144,6 +144,8 @@ export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher
   const { answer, author, host, isPasted } = request;
   const { present, status } = await changeableConf(self);
   const text = newText(status, present, request);
+  // The clients keep certificates that work, so nothing would test the new ones.
+  if (text === null && status.engine !== BUNDLED && hasVote(self)) throw new Error(`${host} already votes for every node`);
   const isSharedKey = status.engine === BUNDLED && isPasted !== true;
   const credentials: QDeviceCredentials = isSharedKey
     ? { kind: 'key', key: answer }
@@ -168,12 +170,13 @@ export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher
   return text !== null;
 }
 
-async function waitForVote({ engine }: Node, host: string): Promise<void> {
-  const hasVote = (): boolean => {
-    const members = engine.status()?.quorum.witness?.members ?? [];
-    return members.length > 0 && members.every(({ votes }) => votes);
-  };
-  if (!(await until(hasVote, RENEWAL_MS, 500)))
+function hasVote({ engine }: Node): boolean {
+  const members = engine.status()?.quorum.witness?.members ?? [];
+  return members.length > 0 && members.every(({ votes }) => votes);
+}
+
+async function waitForVote(self: Node, host: string): Promise<void> {
+  if (!(await until(() => hasVote(self), RENEWAL_MS, 500)))
     throw new Error(
       `the QDevice ${host} is not voting with the new credentials: check that it runs, and that the answer came from it`,
     );

@@ -51,7 +51,7 @@ const hosts = computed(() =>
 );
 const options = computed(() => [
   ...hosts.value.map(({ id, host }) => ({ value: id, text: `${host.name} (${host.address})` })),
-  { value: WITHOUT_SSH, text: 'A server or container without SSH' },
+  ...(cluster.value?.simulated === true && hostId.value !== WITHOUT_SSH ? [] : [{ value: WITHOUT_SSH, text: 'A server or container without SSH' }]),
 ]);
 function findFirstChoice(): HostView | undefined {
   if (present !== undefined) return hosts.value.find(({ host }) => host.address === present);
@@ -74,6 +74,13 @@ const entered = ref({ address: address.value, port: port.value });
 const enter = () => (entered.value = { address: address.value, port: port.value });
 const isEntered = computed(() => entered.value.address === address.value && entered.value.port === port.value);
 const answer = ref('');
+// The host that the draft names may still be connecting.
+watch(
+  () => (named ? findFirstChoice()?.id : undefined),
+  (id) => {
+    if (id !== undefined && hostId.value === WITHOUT_SSH && answer.value === '') hostId.value = id;
+  },
+);
 const settledAnswer = refDebounced(answer, 300);
 
 const server = computed((): QDeviceServer | null => {
