@@ -145,7 +145,8 @@ export async function addQDevice(self: Node, request: AddQDeviceRequest, watcher
   const { present, status } = await changeableConf(self);
   const text = newText(status, present, request);
   // The clients keep certificates that work, so nothing would test the new ones.
-  if (text === null && status.engine !== BUNDLED && hasVote(self)) throw new Error(`${host} already votes for every node`);
+  if (text === null && status.engine !== BUNDLED && hasVote(self))
+    throw new Error(`${host} already votes for every node`);
   const isSharedKey = status.engine === BUNDLED && isPasted !== true;
   const credentials: QDeviceCredentials = isSharedKey
     ? { kind: 'key', key: answer }

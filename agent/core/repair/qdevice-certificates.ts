@@ -22,14 +22,17 @@ interface CertificateRepair {
 /** The messages of NSS in the client's log, for a server whose CA cannot be read. */
 const TLS_ERROR = /certificate|SSL peer|SSL_ERROR|SEC_ERROR/i;
 
+export const findTlsError = ({ log }: Member['node']): string | undefined =>
+  log.slice(-5).findLast((text) => text.includes('qdevice') && TLS_ERROR.test(text));
+
 function findFault({ node }: Member, ca: string | null, host: string): string | null {
-  const { certificates, log } = node;
+  const { certificates } = node;
   if (hasQDeviceVote(node)) return null;
   if (certificates === null) return 'It has no QDevice certificates.';
   if (certificates?.isValid === false) return 'Its cluster certificate is missing or has expired.';
   if (ca !== null && certificates !== undefined)
     return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
-  const line = log.slice(-5).findLast((text) => text.includes('qdevice') && TLS_ERROR.test(text));
+  const line = findTlsError(node);
   return line === undefined ? null : `Its client reports a certificate error: ${line}`;
 }
 

@@ -6,7 +6,7 @@ import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, UNITS, bootOf, isInstalled, hasQDeviceVote } from './host.ts';
 import { nodeNames, causeOn, correctionOn, diagnosed, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
-import { formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
+import { findTlsError, formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
 import type { Restarts } from './restarts.ts';
 import { stepOn, type Step } from './step.ts';
 
@@ -22,6 +22,9 @@ export interface QDeviceRepair extends Findings {
 }
 
 const NONE = { willVote: false, startsServer: false, restarting: [], steps: [] };
+
+/** A client that knew the earlier CA logs only this, because the new certificate has the same issuer and serial number. */
+const BROKEN_OFF = /qdevice.*Unhandled error when reading from server/;
 
 const withReconnection = (cause: RepairCause): RepairCause => ({ ...cause, action: { kind: 'add-qdevice' } });
 
@@ -92,13 +95,16 @@ export function planQDevice(
     const commands = qnetd === null ? [{ where: device.host, command: `systemctl enable --now ${server}` }] : [];
     return { ...NONE, willVote: isVoting, causes: report(cutOff, fault, { advice, commands }) };
   }
+  const isTurnedAway = ({ node }: Member): boolean =>
+    node.reachesQnetd === true &&
+    (isBundled || (node.log.slice(-5).some((line) => BROKEN_OFF.test(line)) && findTlsError(node) === undefined));
+  if (isEntitled && qnetd === null && !isVoting && silent.length > 0 && silent.every(isTurnedAway)) {
+    const title = `The QDevice server ${device.host} accepts connections, but does not vote`;
+    const advice = `It has probably lost ${isBundled ? 'the key of this cluster' : 'its certificates'}, as a container does without a volume. Reconnect the QDevice.`;
+    return { ...NONE, causes: report(silent, title, { advice }).map(withReconnection) };
+  }
   if (isBundled) {
     if (!isEntitled) return NONE;
-    if (!isVoting && silent.every(({ node }) => node.reachesQnetd === true)) {
-      const advice = 'If it has lost the key of this cluster, for example in a new container, reconnect the QDevice.';
-      const title = `The QDevice server ${device.host} accepts connections, but does not vote`;
-      return { ...NONE, causes: report(silent, title, { advice }).map(withReconnection) };
-    }
     // The finding of the QDevice says the same, and has this command.
     const causes = causeOn('qdevice', silent, 'The QDevice is not voting for', [], 'Its status shows why.');
     return { ...NONE, willVote: silent.length === 0, causes };

@@ -51,7 +51,9 @@ const hosts = computed(() =>
 );
 const options = computed(() => [
   ...hosts.value.map(({ id, host }) => ({ value: id, text: `${host.name} (${host.address})` })),
-  ...(cluster.value?.simulated === true && hostId.value !== WITHOUT_SSH ? [] : [{ value: WITHOUT_SSH, text: 'A server or container without SSH' }]),
+  ...(cluster.value?.simulated === true && hostId.value !== WITHOUT_SSH
+    ? []
+    : [{ value: WITHOUT_SSH, text: 'A server or container without SSH' }]),
 ]);
 function findFirstChoice(): HostView | undefined {
   if (present !== undefined) return hosts.value.find(({ host }) => host.address === present);

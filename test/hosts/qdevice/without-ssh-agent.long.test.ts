@@ -76,7 +76,7 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
     assert.equal(await server.add(await server.exchange()), null);
     await server.assertVotes([hp1, hp2]);
     await server.loseCertificates();
-    assert.match(await server.waitForFinding(), /certificates are missing or do not match/);
+    assert.match(await server.waitForFinding(), /accepts connections, but does not vote|certificates are missing/);
     assert.equal(await server.add(await server.exchange()), null);
     await server.assertVotes([hp1, hp2]);
   });

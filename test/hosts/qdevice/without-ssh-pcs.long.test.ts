@@ -50,7 +50,7 @@ describe('a QDevice without SSH on pcs', { skip: whyNoHosts() }, () => {
 
   test('a server that has lost its CA is a finding, and another answer fixes it', async () => {
     await server.loseCertificates();
-    assert.match(await server.waitForFinding(), /certificates are missing or do not match on hp1 and hp2/);
+    assert.match(await server.waitForFinding(), /accepts connections, but does not vote/);
     assert.equal(await server.add(await server.exchange()), null);
     await server.assertVotes(cluster.nodes);
   });

@@ -281,6 +281,28 @@ test('QDevice certificates are issued again without a restart of the server, or 
   assert.deepEqual(causes[0]?.action, { kind: 'add-qdevice' });
 });
 
+test('a QDevice server outside the app that turns its clients away leads to the dialog', () => {
+  const cluster = new SimulatedCluster('pacemaker', 2);
+  cluster.write(cluster.node(0), withDevice(cluster.conf, '192.0.2.9'));
+  cluster.reboot();
+  const causeOf = (reachesQnetd: boolean, ...lines: string[]) => {
+    const log = lines.map((line) => `n1 corosync-qdevice[7]: ${line}`);
+    const evidence = cluster.evidence(({ services }) => ({
+      log,
+      reachesQnetd,
+      certificates: { ca: 'old', isValid: true },
+      services: { ...services, qdevice: { isRunning: true, boot: 'enabled' } },
+    }));
+    const [cause] = cluster.plan({}, evidence).causes;
+    return `${cause?.title}: ${cause?.action?.kind}`;
+  };
+  const brokenOff = 'Unhandled error when reading from server. Disconnecting from server';
+  const rejected = "Server certificate verification failure. (-8182): Peer's certificate has an invalid signature.";
+  assert.match(causeOf(true, brokenOff), /accepts connections, but does not vote: add-qdevice/);
+  assert.match(causeOf(true, rejected, brokenOff), /certificates are missing or do not match .*: add-qdevice/);
+  assert.match(causeOf(false, brokenOff), /does not accept connections.*: undefined/);
+});
+
 test('the failed client of a half-removed QDevice is named and disabled, and that of a mere package is not', () => {
   const planOn = (kind: 'proxmox' | 'pacemaker'): RepairPlan => {
     const cluster = new SimulatedCluster(kind, 2);

@@ -171,7 +171,7 @@ function startCorosync({ guards: { startTimeoutMs, survey } }: Join, { host, nam
       ? []
       : [
           start('corosync-qdevice', 'Start the QDevice client'),
-          { ...voteStep([host]), id: `vote-${name}`, commits: false },
+          { ...voteStep([host]), id: `vote-${name}`, title: 'Wait for the QDevice vote', commits: false },
         ]),
   ];
 }
