@@ -87,13 +87,19 @@ export interface WrittenDevice {
   readonly options: Readonly<Record<string, string>>;
 }
 
+/** A start logs in too. With its default of 20 s, a slow controller would pass its test and then fail in Pacemaker. */
+const DEVICE_OPERATIONS = [
+  { name: 'monitor', everyS: 60, timeoutS: 60 },
+  { name: 'start', timeoutS: 60 },
+];
+
 export function deviceXml({ agent, node, options }: WrittenDevice): string {
   const id = deviceId(node);
   const all = storedOptions(node, options);
   return `<primitive id="${id}" class="stonith" type="${escaped(agent)}"><instance_attributes id="${id}-options">${pairs(
     `${id}-options`,
     all,
-  )}</instance_attributes>${operations(id, [{ name: 'monitor', everyS: 60, timeoutS: 60 }])}</primitive>`;
+  )}</instance_attributes>${operations(id, DEVICE_OPERATIONS)}</primitive>`;
 }
 
 /** Keeps the device of a node from being watched by that same node, which cannot reset itself when it hangs. */
