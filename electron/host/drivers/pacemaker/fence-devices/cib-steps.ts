@@ -113,12 +113,13 @@ export const startStep = (host: TrialHost, devices: readonly { id: string; node:
     }),
 });
 
+export const enableCommand = (property: string): string =>
+  `crm_attribute --type crm_config --name ${quote(property)} --update true`;
+
 /** It has no undo, because the app never turns fencing off. */
 export const enableStep = (host: TrialHost, properties: readonly string[]): HostStep =>
   commandStep(host, {
     id: 'enable-fencing',
     title: 'Enable fencing',
-    command: properties
-      .map((name) => `crm_attribute --type crm_config --name ${quote(name)} --update true`)
-      .join(' && '),
+    command: properties.map(enableCommand).join(' && '),
   });

@@ -1,6 +1,7 @@
 /** The native commands that set up sbd, which the app does not run. Pure. */
 import { propertyName } from '../../../../../agent/core/conf/watchdogs/fencing-properties.ts';
 import { listFencingSwitches } from '../../../../../agent/core/pacemaker/fencing/store-devices.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { ClusterTool, SbdRecipe } from '../../../api.ts';
 import type { PresentFencing } from './present-fencing.ts';
 
@@ -15,7 +16,7 @@ export function listSbdRecipes(
   if (tool !== 'pcs' && tool !== 'crm') return [];
   const isPair = nodes.length === 2 && !hasQDevice;
   const enable = listFencingSwitches(configuration).map((name) =>
-    tool === 'pcs' ? `pcs property set ${name}=true` : `crm configure property ${name}=true`,
+    tool === 'pcs' ? `pcs property set ${quote(name)}=true` : `crm configure property ${quote(name)}=true`,
   );
   const disk = {
     crm: ['crm cluster init sbd -s DISK'],
@@ -28,7 +29,11 @@ export function listSbdRecipes(
   };
   const watchdog = {
     crm: ['crm cluster init sbd -S'],
-    pcs: ['pcs stonith sbd enable', RESTART, `pcs property set ${propertyName(configuration, 'watchdog-timeout')}=10`],
+    pcs: [
+      'pcs stonith sbd enable',
+      RESTART,
+      `pcs property set ${quote(propertyName(configuration, 'watchdog-timeout'))}=10`,
+    ],
   };
   return [
     { title: 'With a shared disk. This overwrites DISK:', commands: [...disk[tool], ...enable] },

@@ -5,7 +5,6 @@ import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Transition } from '../../../../../agent/core/health/observation/pacemaker-facts.ts';
 import { listFencingSwitches } from '../../../../../agent/core/pacemaker/fencing/store-devices.ts';
 import { readSimulation, simulationScript } from '../../../../../agent/core/pacemaker/simulation.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check, Confirmation, FenceDeviceRequest } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { onAnyNode } from '../../adopted/on-nodes.ts';
@@ -15,7 +14,7 @@ import { surveyMembers, unconnectedOf, whyNotChanged } from '../../adopted/surve
 import { TrialHost } from '../../adopted/trial/trial-host.ts';
 import type { Features } from '../../driver.ts';
 import { askTool } from '../membership/ask-tool.ts';
-import { queryCib } from './cib-steps.ts';
+import { enableCommand, queryCib } from './cib-steps.ts';
 import { planFenceDevices } from './plan-devices.ts';
 import { listTargets, readPresentFencing, type PresentFencing } from './present-fencing.ts';
 import { listSbdRecipes } from './sbd-commands.ts';
@@ -41,9 +40,7 @@ const ADD_ANY_DEVICE = `cibadmin --create --scope resources --xml-text '<primiti
 
 /** Pacemaker's first actions once it can fence. */
 async function forecastFencing(host: TrialHost, { configuration }: PresentFencing): Promise<Transition> {
-  const enable = listFencingSwitches(configuration).map(
-    (name) => `crm_attribute --type crm_config --name ${quote(name)} --update true`,
-  );
+  const enable = listFencingSwitches(configuration).map(enableCommand);
   return readSimulation(await host.shell(simulationScript([ADD_ANY_DEVICE, ...enable, 'plan']), 60_000)).transitionAt(
     0,
   );
