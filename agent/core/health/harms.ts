@@ -35,7 +35,8 @@ export function listOutages(findings: readonly Finding[], { runningOutside = [] 
     .flatMap(({ severity, workloads = [] }) => (severity === 'info' ? [] : workloads))
     .flatMap(({ fate, ...workload }): Outage | [] => {
       if (fate === 'unprotected') return [];
-      const nodes = fate === 'down' || fate === 'awaits-fencing' ? outside.get(workload.id) : undefined;
+      const seemsDown = fate === 'down' || fate === 'awaits-fencing' || fate === 'not-promoted';
+      const nodes = seemsDown ? outside.get(workload.id) : undefined;
       return nodes === undefined ? { ...workload, fate } : { id: workload.id, fate: 'outside', nodes };
     })
     .sort((a, b) => FATES.indexOf(a.fate) - FATES.indexOf(b.fate));

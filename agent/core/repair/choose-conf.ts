@@ -145,7 +145,7 @@ function countOddities(text: string, hosts: readonly RepairHost[]): number {
 const isRepaired = ({ node, text }: Candidate): boolean =>
   node.agent?.hasRepairedConf === true && text === diskConfOf(node);
 
-/** The highest version wins. Files of pcs have none, and then the settings that most nodes have win. */
+/** The highest version wins. Files of pcs have none, and then the settings that most nodes have win. Of two nodes, one has missed the last change. */
 function rank(candidates: readonly Candidate[], hosts: readonly RepairHost[]): Candidate | undefined {
   const countNodes = ({ text }: Candidate): number =>
     new Set(candidates.filter((other) => haveSameSettings(other.text, text)).map(({ node }) => node)).size;
@@ -156,7 +156,8 @@ function rank(candidates: readonly Candidate[], hosts: readonly RepairHost[]): C
         b.version - a.version ||
         Number(isRepaired(b.candidate)) - Number(isRepaired(a.candidate)) ||
         b.count - a.count ||
-        countOddities(a.candidate.text, hosts) - countOddities(b.candidate.text, hosts),
+        countOddities(a.candidate.text, hosts) - countOddities(b.candidate.text, hosts) ||
+        b.candidate.node.diskChangedAt - a.candidate.node.diskChangedAt,
     )[0]?.candidate;
 }
 

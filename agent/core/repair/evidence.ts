@@ -61,6 +61,8 @@ export interface RepairFacts {
   readonly root: string;
   /** The checksum of corosync.conf with its inline key; null when the file does not exist. */
   readonly diskDigest: string | null;
+  /** When corosync.conf was last written, in seconds since 1970; 0 when that is not known. */
+  readonly diskChangedAt: number;
   /** corosync.conf in config.db of Proxmox VE, which can also be read while /etc/pve is not mounted. */
   readonly storedConf: string | null;
   /** /etc/corosync/corosync.conf.bak. */

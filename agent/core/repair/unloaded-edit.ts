@@ -24,9 +24,13 @@ export function findUnloadedEdits(
 ): UnloadedEdit[] {
   if (base.isRunning !== true || base.isAgreed) return [];
   const running = configVersionOf(base.text) ?? 0;
+  const current = evidence.hosts.filter((node) => haveSameSettings(diskConfOf(node) ?? '', base.text));
+  // Without versions, a node that has missed a change can join with its older file.
+  const hasMissedChange = ({ diskChangedAt }: RepairHost): boolean =>
+    running === 0 && current.length > 0 && current.every((other) => other.diskChangedAt > diskChangedAt);
   // With the same version, the file of a node outside the partition may be an older one.
   const isNewer = (copy: string, node: RepairHost): boolean =>
-    (configVersionOf(copy) ?? 0) + Number(isIn(main, node)) > running;
+    (configVersionOf(copy) ?? 0) + Number(isIn(main, node) && !hasMissedChange(node)) > running;
   const found = evidence.hosts.flatMap((node) =>
     // Until a repaired file is published, /etc/pve has the older one under the same version.
     [diskConfOf(node) ?? [], node.agent?.hasRepairedConf === true ? [] : (sharedConfOf(node) ?? [])]

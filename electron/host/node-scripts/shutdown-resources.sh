@@ -20,11 +20,11 @@ list_active() {
 }
 list_blocked() { sed -n '/ blocked="true"/s/.*<resource id="\([^":]*\).*/\1/p' | sort -u; }
 
-# Prints the cluster nodes that Pacemaker must fence before it starts anything.
+# Prints the cluster nodes that Pacemaker must fence before it starts anything. Until a DC is elected, the running nodes are unclean too.
 list_unfenced() {
-  read_status | awk "$xml_value"'
+  read_status | awk -v running=" $(limited 20 crm_node --partition 2>/dev/null | xargs) " "$xml_value"'
     /<cluster_options .*(stonith|fencing)-enabled="true"/ { fences = 1 }
-    fences && /<node .* unclean="true".* type="member"/ { print value("name") }' | xargs
+    fences && /<node .* unclean="true".* type="member"/ && !index(running, " " value("name") " ") { print value("name") }' | xargs
 }
 
 # Prints "op|nvpair ID VALUE" for each stop or demotion with an on-fail of its own, which would override the default.

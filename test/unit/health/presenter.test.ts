@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { listOutages } from '../../../agent/core/health/harms.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { listFindings } from '../../../agent/core/health/checks/answers.ts';
 import { rateMembership } from '../../../agent/core/health/checks/membership.ts';
@@ -85,6 +86,14 @@ test('the action for a stopped Corosync unmasks it where that is needed', () => 
 test('resources that an unfenced node still runs are not called down', () => {
   const alarms = listTroubled().map(({ health }) => health.headline);
   assert.ok(alarms.some((alarm) => alarm.includes('address and app are still running on hp2, outside the cluster.')));
+});
+
+test('a clone that is promoted on an unfenced node is not called unpromoted', () => {
+  const { health, facts } = findBrokenView('pcs', 'split-brain');
+  const finding = { ...(health.causes[0] ?? assert.fail()), workloads: [{ id: 'db', fate: 'not-promoted' }] } as const;
+  assert.deepEqual(listOutages([finding], { ...facts, runningOutside: [{ id: 'db', nodes: ['hp2'] }] }), [
+    { id: 'db', fate: 'outside', nodes: ['hp2'] },
+  ]);
 });
 
 test('a node whose Corosync has stopped is not called down, and an unknown check gives its reason', () => {

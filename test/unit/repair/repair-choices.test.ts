@@ -323,3 +323,24 @@ test('a guest that HA has moved is no loss of the fenced node', () => {
     'nodes/n3/lxc/102.conf',
   ]);
 });
+
+for (const [size, stale] of [
+  [2, 0],
+  [2, 1],
+  [3, 0],
+] as const)
+  test(`node ${stale + 1} of ${size} has missed a change of a file without a version, and gets it`, () => {
+    const cluster = new SimulatedCluster('pacemaker', size);
+    const text = cluster.conf.replace('token: 3000', 'token: 5000');
+    const { name } = cluster.node(stale);
+    for (const node of cluster.nodes.filter((other) => other.name !== name))
+      Object.assign(node, { disk: text, loaded: { text, key: node.key, expected: null } });
+    const evidence = cluster.evidence(({ hostname }) => ({ diskChangedAt: hostname === name ? 100 : 200 }));
+    const plan = cluster.plan({}, evidence);
+    assert.match(plan.conf.text, /token: 5000/);
+    assert.deepEqual(
+      changesOf(plan).filter((change) => change.endsWith('install-file')),
+      [`${name} install-file`],
+    );
+    assert.ok(!kindsOf(plan).includes('unloaded-edit'));
+  });

@@ -184,6 +184,7 @@ export function toRepairHost(host: HostState, kind: ClusterKind): RepairHost {
   return {
     root: '',
     diskDigest: null,
+    diskChangedAt: 0,
     storedConf: kind === 'proxmox' ? host.sharedConf : null,
     backupConf: null,
     stagedConf: null,

@@ -66,6 +66,12 @@ describe('the resources of a cluster shutdown', { skip: !hasTools && 'needs pace
     assert.match(run('cibadmin --query --scope constraints'), /place-inner" rsc="inner" node="guest1"/);
   });
 
+  test('before the election of a DC, only the nodes outside the partition await a fencing', () => {
+    const nodes = ['hp1', 'hp10', 'hp2'].map((name) => `<node name="${name}" unclean="true" type="member"/>`);
+    const status = ['<cluster_options stonith-enabled="true"/>', ...nodes].join('\n');
+    assert.equal(run(`read_status() { echo '${status}'; }\nlist_unfenced`), 'hp10 hp2');
+  });
+
   test('an instance on another node counts as started, and a failed resource does not', () => {
     run('cp "$CIB_file" "$dir/saved.xml"');
     run(`cibadmin --modify --scope constraints --xml-text '<rsc_location id="box-on" score="-INFINITY"/>' && settle`);

@@ -123,12 +123,13 @@ export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Plac
       }));
 }
 
-/** HA calls these down while it waits for the fencing of the nodes that still run them. */
+/** HA calls these down or not promoted while it waits for the fencing of the nodes that still run them. */
 export function listRunningOutside(facts: Pick<Facts, 'nodes' | 'partitions'>): Pick<Placement, 'id' | 'nodes'>[] {
   const absent = facts.nodes.flatMap(({ name, state }) => (state === 'absent' ? name : []));
-  return (absent.length === 0 ? [] : (listPlacements(facts) ?? [])).flatMap(({ id, nodes }) =>
-    nodes.length > 0 && nodes.every((name) => absent.includes(name)) ? { id, nodes } : [],
-  );
+  return (absent.length === 0 ? [] : (listPlacements(facts) ?? [])).flatMap(({ id, nodes: all, promotedOn }) => {
+    const nodes = [all, promotedOn].find((some) => some.length > 0 && some.every((name) => absent.includes(name)));
+    return nodes === undefined ? [] : { id, nodes };
+  });
 }
 
 /** The guests that have a process on a node of our agent. One that is stopped is not in the check, unless HA wants it to run. */

@@ -45,7 +45,7 @@ export const OF_UNWATCHED = pickQuestions('conf', 'key', 'tree-conf');
 export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dialect' | 'kind'>): Question[] {
   const asked: Readonly<Record<string, string | false>> = {
     root: 'printf %s "$RINGMASTER_ROOT"',
-    digest: ifExists(DISK_FILE, 'sha256sum < "$file"'),
+    digest: ifExists(DISK_FILE, 'sha256sum < "$file" && stat -L -c %Y "$file"'),
     backup: readFile(`${DISK_FILE}.bak`),
     staged: readFile(`${DISK_FILE}.repair`),
     hosts: 'cat /etc/hosts',

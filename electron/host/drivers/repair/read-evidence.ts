@@ -109,6 +109,7 @@ export function readRepairFacts({ answers, asked, observation, report }: HostAns
     root: textOf(answers, 'root') ?? '',
     // A capture shortens the checksum of a file with hidden parts.
     diskDigest: /^[0-9a-f]{4,64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
+    diskChangedAt: Number(/^\d+$/m.exec(textOf(answers, 'digest') ?? '')?.[0] ?? 0),
     storedConf: hide(pve?.sharedConf ?? null),
     backupConf: hide(textOf(answers, 'backup')),
     stagedConf: hide(textOf(answers, 'staged')),
