@@ -11,11 +11,11 @@ const LOG_LINE = new RegExp(
 );
 
 export const LOGGED_ERROR =
-  /\b(?:crit|error|emerg|alert|fatal|failed|unable|cannot|can't|could not|not met|timed out|exiting with status [1-9]\d*|already running)\b|\bwarning:/i;
+  /\b(?:crit|error|emerg|alert|fatal|failed|unable|cannot|can't|could not|not met|timed out|exiting with status [1-9]\d*|already running|lost quorum|non-primary component|Waiting for all cluster members)\b|\bwarning:/i;
 /** The journal does not show the level of these messages of Corosync and watchdog-mux. */
 const WARNING =
   /\bwarn(?:ing)?\b|no active links|link: \d+ is down|Token has not been|Retransmit List|FAULTY|not scheduled|resource busy|watchdog expired/i;
-const HARMLESS = /^ ?(?:\(\w+\) |\[\w+\] )?(?:notice|info|debug)\b/i;
+const HARMLESS = /^ ?(?:\(\w+\) |\[\w+\] )?(?:notice|info|debug)\b(?!.*lost quorum)/i;
 
 /** The other lines of a unit are listed as not used. */
 const MAX_LINES = 10;

@@ -30,6 +30,7 @@ const PROMPTS = [
   /^\[[\w.-]{1,64}@([\w.-]{1,253}) [^\]]{1,120}\] (.*)$/,
   /^([\w.-]{1,253}):[~/]\S{0,120} ?[#>$](?: +(.*))?$/,
   new RegExp(String.raw`^(?:([\w.-]{1,253}) ?)?[#$] ?((?:sudo )?(?:${COMMANDS}))$`, 'i'),
+  new RegExp(String.raw`^([\w.-]{1,253}) ?> ?((?:sudo )?(?:${COMMANDS}))$`, 'i'),
   new RegExp(`^()((?:sudo )?${BARE_COMMAND}):?$`, 'i'),
 ];
 

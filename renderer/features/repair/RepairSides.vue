@@ -6,7 +6,7 @@ const { choice } = defineProps<{ choice: DataChoice }>();
 const emit = defineEmits<{ choose: [node: string] }>();
 
 const STATES: Readonly<Record<SideSummary['state'], string>> = {
-  majority: 'Majority',
+  majority: 'Quorate',
   forced: 'Forced quorum',
   fork: 'Own nodelist',
   'no-quorum': 'No quorum',

@@ -79,7 +79,7 @@ test('a split brain of the demo: the forced node is kept, and the others are hel
   const cards = (await page.getByTestId('repair-side').allInnerTexts()).map((text) => text.replace(/\s+/g, ' '));
   assert.match(
     cards.join('\n'),
-    /^demo2 and demo3 Majority .*vm:101.* here majority\ndemo1 Forced quorum .*vm:100 .* here alone$/,
+    /^demo2 and demo3 Quorate .*vm:101.* here majority\ndemo1 Forced quorum .*vm:100 .* here alone$/,
   );
   await inAllLooks(view, 'repair-split-brain');
   await page.getByRole('button', { name: 'Cancel' }).click();

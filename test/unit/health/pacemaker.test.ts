@@ -79,7 +79,10 @@ test('pcs is authenticated again at the address at which pcsd responds', () => {
     const { fix, remedy } = findings.find(({ check }) => check === 'management') ?? assert.fail();
     return [`${fix}`, ...(remedy?.steps ?? []).map(({ command, node }) => `${node}: ${command}`)].slice(0, 2);
   };
-  assert.deepEqual(fixWith('Offline'), ['steps', 'db2: systemctl unmask pcsd && systemctl enable pcsd']);
+  assert.deepEqual(fixWith('Offline'), [
+    'steps',
+    'db2: systemctl unmask pcsd && systemctl enable pcsd && systemctl restart pcsd',
+  ]);
   assert.deepEqual(fixWith('Offline (responds at db2:2224)'), ['commands', 'db1: pcs host auth db2 -u hacluster']);
   assert.deepEqual(fixWith('Unable to authenticate (responds at [fd00::2]:2300)'), [
     'commands',

@@ -110,3 +110,36 @@ test('HA resources without a master are named, unless lines are missing', () => 
     assert.match(assessText(`quorum OK\n${between}${service}`).headline, /no HA master/);
   for (const text of [service, `quorum OK\n[...]\n${service}`]) assert.doesNotMatch(tell(text), /no HA master/);
 });
+
+test('a failure that is quoted above a shortened status is not an earlier state', () => {
+  const failure = "db_start_0 on n1 'error' (1): call=4, exec=0ms\n";
+  for (const status of [HEALTHY, toStatus(BOTH), toStatus(BOTH, '10:00:00')])
+    assert.doesNotMatch(tell(`${failure}\nThis is my status:\n${status}`), /earlier|several states/, status);
+  assert.match(tell(`${failure}\nThis is my status:\n${HEALTHY}Daemon Status:\n`), /may be over/);
+});
+
+test('a stopped fence device concerns the failover, and no workload', () => {
+  for (const line of ['pdu (stonith:fence_apc): Stopped', '* pdu\t(stonith:fence_scsi):\t Stopped'])
+    for (const status of [HEALTHY, toStatus(BOTH)]) {
+      const { faults, headline } = assessText(`${status}${line}\n`);
+      assert.match(headline, /fence device pdu as stopped/);
+      assert.ok(faults.every(({ check }) => check !== 'workloads'));
+    }
+});
+
+test('of two nodes that miss each other, neither is called cut off', () => {
+  const toSide = (own: string, other: string): string =>
+    `root@${own}:~# crm_mon -1\nCurrent DC: ${own} (version 2.1.8) - partition WITHOUT quorum\nOnline: [ ${own} ]\nOFFLINE: [ ${other} ]\n`;
+  for (const text of [toSide('n1', 'n2') + toSide('n2', 'n1'), toSide('n2', 'n1') + toSide('n1', 'n2')])
+    assert.doesNotMatch(assessText(text).headline, /cut off/);
+});
+
+test('a prompt may end in ">", and a log that tells of a missing quorum is quoted', () => {
+  assert.match(tell('n1> pvecm status\nExpected votes: 2\nTotal votes: 1\nQuorum: 2 Activity blocked\n'), /on n1/);
+  for (const message of [
+    'corosync[7]: [VOTEQ ] Waiting for all cluster members. Current votes: 1 expected_votes: 2',
+    'corosync[7]: [QUORUM] This node is within the non-primary component and will NOT provide any services.',
+    'pmxcfs[8]: [status] notice: node lost quorum',
+  ])
+    assert.ok(assessText(`${HEALTHY}Jan 04 10:00:00 n1 ${message}\n`).printed.some((line) => line.endsWith(message)));
+});

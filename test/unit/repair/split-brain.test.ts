@@ -263,3 +263,30 @@ describe('beside a forced quorum', () => {
     );
   });
 });
+
+for (const [active, standby] of [
+  ['n1', 'n2'],
+  ['n2', 'n1'],
+] as const)
+  test(`of two quorate nodes, ${active} with the promoted instance is kept, and the other choice warns of the fencing`, () => {
+    const cluster = forced('pacemaker', 2, (text) => text.replace('votequorum\n', '$&  two_node: 1\n'));
+    const flags = { isFenceDevice: false, isClone: true, needsPromotion: true, isWanted: true, isManaged: true };
+    const evidence = cluster.evidence(({ hostname, ring }) => ({
+      ring: ring && { ...ring, isQuorate: true, expectedVotes: 2 },
+      pacemaker: {
+        dc: hostname,
+        isQuorate: true,
+        isPaused: false,
+        nodes: [],
+        unfenced: [hostname === active ? standby : active],
+        resources: [
+          { ...flags, id: 'db', state: 'running', nodes: [hostname], promotedOn: hostname === active ? [active] : [] },
+        ],
+      },
+    }));
+    assert.deepEqual(cluster.plan({}, evidence).protection?.kept, [active]);
+    assert.match(
+      cluster.plan({ keepDataOf: standby }, evidence).warnings.join(),
+      RegExp(`Fencing of ${active} has failed`),
+    );
+  });

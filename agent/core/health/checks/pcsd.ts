@@ -66,10 +66,11 @@ function reach(cause: ReturnType<typeof findCause>, offline: readonly Answer[]):
   return {
     text: `pcsd must run on each node. ${open}`,
     // A restart also ends a pcsd that hangs.
-    steps: stopped.flatMap((node) => [
-      { node, title: 'Enable pcsd at boot', command: 'systemctl unmask pcsd && systemctl enable pcsd' },
-      { node, title: 'Restart pcsd', command: 'systemctl restart pcsd' },
-    ]),
+    steps: stopped.map((node) => ({
+      node,
+      title: 'Start pcsd, now and at boot',
+      command: 'systemctl unmask pcsd && systemctl enable pcsd && systemctl restart pcsd',
+    })),
   };
 }
 

@@ -78,6 +78,24 @@ const DOWN = ['ha-not-running', 'not-promoted', 'resource-banned', 'no-eligible-
 const HALTED = ['no-quorum', 'printed no-quorum', 'no-dc', 'printed no-fence-device', 'all-resources-stopped'] as const;
 const SERVICE_DOWN = ['stopped', 'pacemaker-stopped', 'no-tree', 'lrm-dead', 'no-ha-manager', 'ha-frozen'] as const;
 
+const STOPPED: TopicRule = {
+  check: 'workloads',
+  describe: (named) => `Pacemaker lists ${listSome(subjectsOr(named, 'a resource'))} as stopped${on(named)}.`,
+  remedy: 'The output does not say why. "crm_simulate --live-check --show-scores" shows whether any node may run it.',
+  toldBy: [...DOWN, 'ha-failed', 'fail-count', 'clone-instance-failed', 'fence-device-failed', 'dependency-off'],
+  dueTo: [
+    ...FAILED,
+    'printed failed',
+    ...FENCING,
+    ...ABSENT,
+    'printed offline',
+    'printed pending',
+    'printed standby',
+    'node-excluded',
+    ...HALTED,
+  ],
+};
+
 /** A cause comes before its effects. */
 export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
   'mutual-absence': {
@@ -286,22 +304,12 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     toldBy: [...DOWN, ...FAILED, ...FENCING],
     dueTo: [...HALTED, 'printed failed', 'printed disabled'],
   },
-  stopped: {
-    check: 'workloads',
-    describe: (named) => `Pacemaker lists ${listSome(subjectsOr(named, 'a resource'))} as stopped${on(named)}.`,
-    remedy: 'The output does not say why. "crm_simulate --live-check --show-scores" shows whether any node may run it.',
-    toldBy: [...DOWN, 'ha-failed', 'fail-count', 'clone-instance-failed', 'fence-device-failed', 'dependency-off'],
-    dueTo: [
-      ...FAILED,
-      'printed failed',
-      ...FENCING,
-      ...ABSENT,
-      'printed offline',
-      'printed pending',
-      'printed standby',
-      'node-excluded',
-      ...HALTED,
-    ],
+  stopped: STOPPED,
+  'device-stopped': {
+    ...STOPPED,
+    check: 'recovery',
+    describe: ({ subjects }) =>
+      `Pacemaker lists the fence ${subjects.length === 1 ? 'device' : 'devices'} ${listSome(subjects)} as stopped, so fencing is not monitored and may fail.`,
   },
   changing: {
     check: 'workloads',

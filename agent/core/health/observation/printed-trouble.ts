@@ -32,6 +32,7 @@ export type Topic =
   | 'replication'
   | 'unpromoted'
   | 'stopped'
+  | 'device-stopped'
   | 'changing'
   | 'pcsd'
   | 'ha-no-master'

@@ -139,7 +139,7 @@ export function composeAlarm(situation: Situation): Alarm {
   const told = leading !== undefined && cause === leading.lead ? leading : undefined;
   const isToldNode = ({ name, status: { state } }: NodeFacts): boolean =>
     state === 'cut-off'
-      ? told?.id === 'split-brain'
+      ? told?.id === 'split-brain' || (facts.isPartial === true && told?.nodes.includes(name) === true)
       : (state === 'stopped' || state === 'stray') && told?.check === 'quorum' && told.nodes.includes(name);
   const out = facts.nodes.filter(({ status }) => NODE_STATES[status.state].isFailure);
   const isToldOutage = ({ fate, id }: Outage): boolean =>

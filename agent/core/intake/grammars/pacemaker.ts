@@ -98,11 +98,12 @@ const NODE_FORMS: readonly LineForm[] = [
   },
 ];
 
-const rateResource = ({ names = '', state = '', toolFlags = '', toolRole = '' }: Groups) =>
+const rateResource = ({ kind, names = '', state = '', toolFlags = '', toolRole = '' }: Groups) =>
   pickTopic(`${toolRole}${state}${toolFlags}`, {
     failed: /FAILED|blocked|failure ignored|^Stopped \((?:not installed|invalid parameter)/i,
     orphaned: /ORPHANED/,
     disabled: /disabled|target-role: ?Stopped/i,
+    ...(kind === 'stonith' && { 'device-stopped': /^Stopped/ }),
     stopped: /^Stopped/,
     unmanaged: /unmanaged|maintenance/,
     unclean: /UNCLEAN/,

@@ -161,8 +161,12 @@ export function readManagerStatus(outputs: readonly ToolOutput[], members?: stri
     ha ? listHaNodes(ha) : [],
     cib ? listCibNodes(cib.text, members) : [],
   ].flat();
+  // People quote a failed action above a status that they have cut off before its failures.
+  const isQuote = ({ output }: SentStatus): boolean =>
+    !/Current DC|Online|OFFLINE|\(\w+:|^</.test(output.text) &&
+    !/Daemon Status|Failed/.test(pacemaker?.output.text ?? '');
   const replaced = [
-    ...statuses.flatMap((status) => (current.includes(status) ? [] : status.output)),
+    ...statuses.flatMap((status) => (current.includes(status) || isQuote(status) ? [] : status.output)),
     ...all.filter((output) => !texts.includes(output)),
   ];
   return { pacemaker, ha, replaced, roster: rosters.find(({ isQuorate }) => isQuorate !== null) ?? rosters[0] ?? null };

@@ -7,6 +7,7 @@ import { isOrAre } from '../../counted.ts';
 import type { RankedPartition } from '../../health/cluster/partitions.ts';
 import { KEPT_FILE } from '../../health/observation/hold.ts';
 import { hasSystemd, runsDaemon } from '../../health/observation/host-state.ts';
+import { valueOf } from '../../health/observation/observation.ts';
 import { quote } from '../../shell-word.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -29,7 +30,7 @@ import {
   stopsInTwoSteps,
   type KeptSide,
 } from './side-commands.ts';
-import { describeSides, findHolder, findSides, hasQuorum, namesOfSide, type Side } from './sides.ts';
+import { describeSides, findBestSide, findHolder, findSides, hasQuorum, namesOfSide, type Side } from './sides.ts';
 
 export interface Situation extends CommandContext {
   readonly members: readonly Member[];
@@ -65,7 +66,7 @@ function chooseSide(sides: readonly Side[], { evidence, members, merge, request 
     having(request.keepDataOf) ??
     earlier.map(having).find((side) => side?.members.some(isHeld) === false) ??
     (evidence.kind === 'agent' ? having(merge.keeper?.name) : undefined) ??
-    sides.find(({ state }) => state !== 'fork' && state !== 'unreachable') ??
+    findBestSide(sides) ??
     sides[0]
   );
 }
@@ -169,7 +170,14 @@ function listWarnings(kept: Side, discarded: readonly Member[], restartsPmxcfs: 
     const names = nodeNames(discarded.filter(isAffected));
     return names.length === 0 ? [] : [describe(listed(names))];
   };
+  const isUnfenced = ({ name }: Member): boolean =>
+    kept.members.some(({ node }) => valueOf(node.observation.pacemaker)?.unfenced?.includes(name));
   return [
+    ...about(
+      isUnfenced,
+      (names) =>
+        `Fencing of ${names} has failed. The resources that stop there stay down until you have powered ${names} off and confirmed that, or the fencing succeeds.`,
+    ),
     ...about(
       ({ node }) => isWatchdogArmed(node) && !isQuorate(node),
       (names) => `Without quorum, the HA watchdog resets ${names} within a minute. The hold lasts across that reset.`,

@@ -85,6 +85,19 @@ function listWorkloads({ members, unseen }: Side): string[] | null {
   return [...new Set(ids)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
+/** Among equal sides, such as those of a two-node cluster, the one with the most workloads is the best: fewer of them stop. */
+export function findBestSide(sides: readonly Side[]): Side | undefined {
+  const best = sides.find(({ state }) => state !== 'fork' && state !== 'unreachable');
+  if (best?.state !== 'majority') return best;
+  const countPromoted = ({ name, node }: Member): number =>
+    valueOf(node.observation.pacemaker)?.resources.filter(({ promotedOn }) => promotedOn.includes(name)).length ?? 0;
+  const weigh = (side: Side): number =>
+    side.members.reduce((sum, member) => sum + countPromoted(member), listWorkloads(side)?.length ?? 0);
+  return sides
+    .filter((side) => side.state === best.state && namesOfSide(side).length === namesOfSide(best).length)
+    .toSorted((a, b) => weigh(b) - weigh(a))[0];
+}
+
 /** The entries that the side has, and that `other` lacks or has in another version. Null if they cannot be compared. */
 function listChanges(side: Side, other: Side): string[] | null {
   const [own, theirs] = [side, other].map((some) => findHolder(some)?.node);
