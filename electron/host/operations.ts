@@ -11,7 +11,14 @@ import { ClusterLock, toMark, type Announcement } from './operations/cluster-loc
 import { KINDS } from './operations/kinds.ts';
 import { NodeMarks } from './operations/node-marks.ts';
 import { closeSession, isOwnerAlive, openSession } from './operations/owner.ts';
-import { findDetailName, isActing, isOpen, outlastsItsEnd, RECORD_FORMAT } from './operations/record.ts';
+import {
+  findDetailName,
+  isActing,
+  isOpen,
+  isUnfinishedBuild,
+  outlastsItsEnd,
+  RECORD_FORMAT,
+} from './operations/record.ts';
 import type { DetailName, Ending, OperationRecord } from './operations/record.ts';
 import { OperationStore } from './operations/store.ts';
 import { Work, type OperationPlan, type PlacedStep, type Running, type WorkloadCheck } from './operations/work.ts';
@@ -54,7 +61,7 @@ const ROUND_MS = 1000;
 /** Ended operations kept in the list. */
 const MAX_ENDED = 30;
 
-const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
+export const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
 
 export const changesNodes = (view: Pick<OperationView, 'guests' | 'isWatching' | 'kind' | 'state'>): boolean =>
   isActing(view) && view.guests === undefined && view.kind !== 'download-image';
@@ -282,6 +289,7 @@ export class Operations {
     if (this.#isClosed) return;
     this.refresh();
     this.lock.releaseEnded();
+    this.#listFormerBuilds();
     const open = this.#store.all.filter((record) => isOpen(record) && (!detail || record[detail] !== undefined));
     await Promise.all(open.map((record) => this.#advance(record, detail !== undefined)));
   }
@@ -316,7 +324,8 @@ export class Operations {
     const plan = { result, cancellable: state === 'running', locks: [record.clusterId ?? []].flat() };
     const work = this.#works.getOrInsertComputed(id, () => new Work(plan, null, steps));
     void this.lock.renew(record);
-    if (state === 'running' && record.isExclusive && JSON.stringify(steps) !== JSON.stringify(work.storedSteps))
+    const isStored = record.isExclusive || isUnfinishedBuild(record);
+    if (state === 'running' && isStored && JSON.stringify(steps) !== JSON.stringify(work.storedSteps))
       this.#save(record, { steps: work.storedSteps });
     if (work.busy !== null || (!isUrgent && performance.now() < work.dueMs)) return void (await work.busy);
     const advance = async (): Promise<void> => {
@@ -333,6 +342,19 @@ export class Operations {
     await work.busy;
     work.busy = null;
     work.dueMs = performance.now() + (follower?.pauseMs ?? 0);
+  }
+
+  /** The page offers to continue these, also after the app has started again. */
+  #listFormerBuilds(): void {
+    if (this.#ports.resumes !== true) return;
+    for (const record of this.#store.all.filter(isUnfinishedBuild)) {
+      if (isOpen(record) || isOwnerAlive(record.owner)) continue;
+      this.#works.set(
+        record.id,
+        new Work({ result: record.result, cancellable: false, locks: [] }, null, record.steps),
+      );
+      this.#adopt(record);
+    }
   }
 
   /** Two apps may try this at once, so the owner is checked again while the file is locked. */

@@ -10,10 +10,10 @@ import { requireFeature } from '../drivers/capabilities.ts';
 import type { Design } from '../drivers/creation.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { driverOfTarget } from '../drivers/pick-driver.ts';
-import type { Running } from '../operations.ts';
+import { stillRunning, type Running } from '../operations.ts';
 import { HOW_TO_CONTINUE } from '../operations/kinds.ts';
 import { NewCluster } from './cluster-steps.ts';
-import { nameBuild, readDesign, testDrawnLinks } from './design.ts';
+import { listUnfinishedBuilds, nameBuild, readDesign, testDrawnLinks } from './design.ts';
 import { planDrawnQDevice } from './qdevice.ts';
 
 interface PreparedBuild extends PreparedProcedure {
@@ -73,14 +73,13 @@ export async function planBuild(
   return (await prepareBuild(context, hostIds, request, notRunning)).plan;
 }
 
-async function describeRemains({ nodes }: Design): Promise<string> {
+/** Null when no host has anything of the cluster. */
+async function describeRemains({ operations }: DriverContext, { nodes }: Design): Promise<string | null> {
   const readings = await Promise.allSettled(nodes.map(({ link }) => link.reread()));
-  const unread = nodes.filter((_, index) => readings[index]?.status === 'rejected').map(({ name }) => name);
-  if (unread.length > 0) return `The state of ${listed(unread)} is unknown. ${HOW_TO_CONTINUE}`;
+  const unread = nodes.filter((_, index) => operations.isClosed || readings[index]?.status === 'rejected');
+  if (unread.length > 0) return `The state of ${listed(unread.map(({ name }) => name))} is unknown.`;
   const members = nodes.flatMap(({ link, name }) => (link.engine === null ? [] : name));
-  return members.length === 0
-    ? 'No cluster was created. Installed packages remain.'
-    : `The unfinished cluster remains on ${listed(members)}. ${HOW_TO_CONTINUE}`;
+  return members.length === 0 ? null : `The unfinished cluster remains on ${listed(members)}.`;
 }
 
 /** A refused build leaves no record, because the record of a failed one permits the next to continue on a cluster. */
@@ -105,13 +104,24 @@ export async function buildCluster(
     locks: [firstHostId],
     hostIds,
   } as const;
-  return context.operations.start(operation, async (running) => {
+  const { operations } = context;
+  const former = listUnfinishedBuilds(context, hostIds);
+  const active = former.find(({ state }) => state === 'running');
+  if (active !== undefined) throw new Error(stillRunning(active.title));
+  const id = operations.start(operation, async (running) => {
     started = running;
     const { addToResult, signal, step } = running;
     try {
       await run({ onStep: step, signal, author: author(), onOutcome: addToResult }, answers);
     } catch (error) {
-      throw new Error(`${fullSentence(error)} ${await describeRemains(design)}`, { cause: error });
+      const remains = await describeRemains(context, design);
+      // Nothing is left to continue.
+      if (remains === null) operations.amend(running.id, { hostIds: [] });
+      const state =
+        remains === null ? 'No cluster was created. Installed packages remain.' : `${remains} ${HOW_TO_CONTINUE}`;
+      throw new Error(`${fullSentence(error)} ${state}`, { cause: error });
     }
   });
+  for (const record of former) operations.remove(record.id);
+  return id;
 }

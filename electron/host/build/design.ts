@@ -11,17 +11,16 @@ import type { DriverContext } from '../drivers/driver.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
 import { testLinksOverSsh } from '../network/ssh-probe/short-test.ts';
+import { isUnfinishedBuild, type OperationRecord } from '../operations/record.ts';
 import { describeHost } from './describe-host.ts';
 
 export const nameBuild = (clusterName: string): string => `Build the cluster ${clusterName}`;
 
 /** Only the record of such a build makes a cluster on these hosts ours to continue. Any other may be in production. */
-function hasUnfinishedBuild({ operations }: DriverContext, hostIds: readonly string[], clusterName: string): boolean {
-  const last = operations
+export const listUnfinishedBuilds = ({ operations }: DriverContext, hostIds: readonly string[]): OperationRecord[] =>
+  operations
     .records()
-    .findLast((record) => record.kind === 'create' && record.hostIds.some((id) => hostIds.includes(id)));
-  return last?.title === nameBuild(clusterName) && last.outcome !== 'done';
-}
+    .filter((record) => isUnfinishedBuild(record) && record.hostIds.some((id) => hostIds.includes(id)));
 
 function whyNotOfType({ agent, entry, filesOverSsh }: RemoteHost, target: BuildRequest['target']): string | null {
   if (filesOverSsh)
@@ -64,7 +63,7 @@ export async function readDesign(
   const links = hostIds.map((id) => fleet.host(id));
   await Promise.all(links.map((link) => link.reread()));
   const hosts = await Promise.all(links.map((link) => describeHost(link, namesToResolve(parse(drawn)))));
-  const isResumed = hasUnfinishedBuild(context, hostIds, clusterName);
+  const isResumed = listUnfinishedBuilds(context, hostIds).some(({ title }) => title === nameBuild(clusterName));
   const nodes = nodelist.map(({ addresses, name, nodeId }, index): DesignedNode => {
     const link = fleet.host(hostIds[index] ?? '');
     const isMember = isResumed && link.engine?.clusterName === clusterName;

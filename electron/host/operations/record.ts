@@ -99,3 +99,9 @@ export const isActing = ({ isWatching, state }: Pick<OperationRecord, 'isWatchin
 
 /** The page still shows these after their end, and after a restart. The task log has all others. */
 export const outlastsItsEnd = (record: OperationRecord): boolean => (findDetailName(record) ?? 'trial') !== 'trial';
+
+const BUILD_KEPT_MS = 7 * 24 * 3_600_000;
+
+/** Its record permits the next build to continue on its hosts. The permission expires, because the cluster may go into production. */
+export const isUnfinishedBuild = ({ hostIds, kind, outcome, startedMs }: OperationRecord): boolean =>
+  kind === 'create' && outcome !== 'done' && hostIds.length > 0 && Date.now() - startedMs < BUILD_KEPT_MS;

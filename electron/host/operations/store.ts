@@ -1,17 +1,27 @@
 /**
- * Holds the records of all operations. One that locks a real cluster is also a file in the settings directory, which the app and the
+ * Holds the records of all operations. One that locks or builds a real cluster is also a file in the settings directory, which the app and the
  * commands share. A damaged file gets a notice and a copy, like every settings file. It is never resumed, and it blocks nothing.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isOfDemo } from '../fleet/demo-runs.ts';
 import { listFolder, readStore, updateStore, type Store } from '../stores/store.ts';
-import { isOpen, OPERATION_FOLDER, outlastsItsEnd, RECORD_NAME, recordFile, type OperationRecord } from './record.ts';
+import {
+  isOpen,
+  isUnfinishedBuild,
+  OPERATION_FOLDER,
+  outlastsItsEnd,
+  RECORD_NAME,
+  recordFile,
+  type OperationRecord,
+} from './record.ts';
 
 const fileOf = (id: string): Store<OperationRecord> => recordFile(join(OPERATION_FOLDER, `${id}.json`));
 
 const needsFile = (record: OperationRecord): boolean =>
-  record.isExclusive && !isOfDemo(record.clusterId ?? '') && (isOpen(record) || outlastsItsEnd(record));
+  isUnfinishedBuild(record)
+    ? !record.hostIds.some(isOfDemo)
+    : record.isExclusive && !isOfDemo(record.clusterId ?? '') && (isOpen(record) || outlastsItsEnd(record));
 
 export class OperationStore {
   readonly #directory: string | null;

@@ -93,13 +93,13 @@ export class AppThatBuilds extends AppOnCluster {
         this.lastBuild.steps.find(({ id, state }) => state === 'done' && pattern.test(id) && !killed.has(id));
       assert.ok(await poll(() => this.lastBuild.state !== 'running' || findStep() !== undefined, BUILD_MS, 50));
       if (this.lastBuild.state !== 'running') break;
-      const { id } = findStep() ?? assert.fail();
+      const [{ id }, operation] = [findStep() ?? assert.fail(), this.lastBuild.id];
       this.app.close();
       killed.add(id);
       console.log(`# killed after ${id}`);
       this.reopen();
       await this.#waitForHosts();
-      const { error } = await this.ended(this.lastBuild.id);
+      const { error } = await this.ended(operation);
       assert.match(error ?? '', /"Build cluster…" again/);
     }
     await this.assertBuilt();

@@ -17,6 +17,8 @@ export class BuildingUser {
   static async at(view: OpenPage): Promise<BuildingUser> {
     const user = new BuildingUser(view);
     view.page.setDefaultTimeout(180_000);
+    // A spinner would take a fifth of a processor for as long as the build runs.
+    await view.page.emulateMedia({ reducedMotion: 'reduce' });
     await view.page.exposeFunction('countGesture', () => void (user.gestures += 1));
     await view.page.evaluate(`addEventListener('pointerdown', () => countGesture(), true)`);
     return user;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import { nodeSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
-import type { BuildRequest } from '../../../electron/host/api.ts';
+import type { BuildRequest, OperationView } from '../../../electron/host/api.ts';
 import { draftRequest } from '../../build-request.ts';
 import { DemoApp } from '../../e2e/serve-demo.ts';
 
@@ -59,7 +59,8 @@ for (const { member, spares, target } of DEMOS) {
     test('that is canceled after the creation says how to continue', async () => {
       assert.equal(await listFailures(), '');
       const started = await demo.api.buildCluster(hostIds, request);
-      await demo.waitFor('the cluster', () => demo.app.snapshot().clusters.length === 2);
+      const hasCluster = ({ clusterId, id }: OperationView): boolean => id === started.operation && clusterId !== null;
+      await demo.waitFor('the cluster', () => demo.app.snapshot().operations.some(hasCluster));
       await demo.api.cancel(started.operation);
       const { error, state } = await demo.ended(Promise.resolve(started));
       assert.equal(state, 'cancelled');
