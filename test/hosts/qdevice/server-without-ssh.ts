@@ -1,5 +1,6 @@
 /** A QDevice server without sshd and on another port, at whose console the test types what the app shows. */
 import assert from 'node:assert/strict';
+import type { RepairCause } from '../../../agent/core/repair/plan-types.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { PlanAnswers } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
@@ -94,11 +95,15 @@ chgrp -R coroqnetd /etc/corosync/qnetd/nssdb
 systemctl start corosync-qnetd`);
   }
 
-  /** Resolves to the message of the finding whose button opens the dialog. */
+  /** Resolves to the title of the cause whose button opens the dialog. Only a page gets the diagnosis unasked. */
   async waitForFinding(): Promise<string> {
-    const cluster = () => this.#app.snapshot().clusters.find(({ id }) => id === this.#clusterId);
-    const find = () => cluster()?.diagnosis?.causes.find(({ remedy }) => remedy?.action?.kind === 'add-qdevice');
-    await until(() => find() !== undefined, WAIT_MS, 500);
-    return find()?.message ?? assert.fail(JSON.stringify(cluster()?.diagnosis));
+    let causes: readonly RepairCause[] = [];
+    const find = () => causes.find(({ action }) => action?.kind === 'add-qdevice');
+    const isFound = async (): Promise<boolean> => {
+      ({ causes } = await this.#app.api.planRepair(this.#clusterId, {}));
+      return find() !== undefined;
+    };
+    await until(isFound, WAIT_MS, 5000);
+    return find()?.title ?? assert.fail(JSON.stringify(causes));
   }
 }

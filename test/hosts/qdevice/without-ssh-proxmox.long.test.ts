@@ -84,7 +84,6 @@ describe('a QDevice without SSH on Proxmox VE', { skip: whyNoHosts() }, () => {
   test('a server that has lost its CA is a finding, whose button takes the answer from a file', async () => {
     const { page } = view;
     await server.loseCertificates();
-    await server.waitForFinding();
     await page.getByRole('button', { name: 'Reconnect the QDevice…' }).first().waitFor();
     await inAllLooks(view, 'qdevice-lost-certificates');
     await page.getByRole('button', { name: 'Reconnect the QDevice…' }).first().click();
