@@ -32,8 +32,8 @@ export async function checkCluster(
   { ignoresOperation, isFresh = false, measuresAll }: CheckupOptions = {},
 ): Promise<ClusterCheckup> {
   const measured = measuresAll ? measureAll(fleet, clusterId, isFresh) : Promise.resolve();
-  // Our agent has reported enough to choose the questions. They mostly sleep, and have a session of their own.
-  const isReported = ({ hostId }: ClusterMember): boolean => hostId === null || fleet.host(hostId).reachable;
+  // The agent's report or the first reading is enough to choose the questions, which run beside the other measurements.
+  const isReported = ({ hostId }: ClusterMember): boolean => hostId === null || fleet.host(hostId).answers;
   if (!isFresh || !fleet.cluster(clusterId).members.every(isReported)) await measured;
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
@@ -108,7 +108,9 @@ async function examine(
   const told =
     capture !== null
       ? ok({ answers: readCaptured(capture, questions), clock: null, whyNoClock: 'a capture cannot compare clocks' })
-      : await (watcher === null ? askNode((script) => open(ssh, script), questions) : askWatched(watcher, questions));
+      : await (watcher === null
+          ? askNode((script) => open(ssh, script), questions)
+          : askWatched(watcher, questions, firstReading));
   if (!told.ok) return told;
   await firstReading;
   const latest = reading?.observation ?? host.hostReport?.observation ?? observation;
@@ -138,15 +140,18 @@ const CLOCK: Question = { name: 'clock', isInline: true, command: 'env date +%s.
 async function askWatched(
   watcher: NonNullable<RemoteHost['watcher']>,
   questions: readonly Question[],
+  firstReading: Promise<void> | null,
 ): Promise<Result<NodeAnswers, string>> {
   const mark = `=${randomBytes(12).toString('hex')}=`;
   const clock = new ClockBounds();
   try {
+    const { stdout } = await watcher.exec(askScript(questions, mark, QUESTION_S));
+    // A question that waits behind those of a reading would bound the clock only loosely.
+    await firstReading;
     for (let round = 0; round < CLOCK_ROUNDS; round += 1) {
       clock.noteQuestion();
       clock.noteAnswer(textOf(await watcher.ask([CLOCK]), CLOCK.name) ?? '');
     }
-    const { stdout } = await watcher.exec(askScript(questions, mark, QUESTION_S));
     return ok({ answers: readSections(stdout, mark), clock: clock.result() });
   } catch (error) {
     return err(messageOf(error));

@@ -7,6 +7,8 @@ import type { ShellSession } from './shell-session.ts';
 
 const CONF_READ = pickQuestions('tree-conf');
 export const HANG_PROBE = pickQuestions('tree-hangs');
+/** The exit code of grep(1). */
+const NO_MATCH = 1;
 
 export class ContactAnswers {
   /** The answers of earlier contacts, each replaced as soon as its question is asked again. */
@@ -69,6 +71,10 @@ export async function askDueQuestions(
   await answers.askWithRetry([...questions.filter((question) => !reads.includes(question)), ...firstRead]);
   if (firstRead.some(answers.isLate)) return skipReads();
   reportHungWrite();
+  // Without a mount no read can hang, so one round trip does for all.
+  const mount = answers.all.get('tree-mount');
+  if (mount?.kind === 'said' && mount.code === NO_MATCH && (mount.atMs ?? 0) >= askedAtMs)
+    return answers.ask(otherReads, askedAtMs);
   for (const question of otherReads) {
     await answers.ask([question], askedAtMs);
     if (!answers.isNewlyLate(question)) continue;

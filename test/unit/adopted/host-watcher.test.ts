@@ -77,6 +77,18 @@ test('an idle host is only checked for signs of a change, in one session', async
   );
 });
 
+test('the files of /etc/pve are read one by one only where it is mounted', async (t) => {
+  const countRequests = async (mount: number | string): Promise<number> => {
+    const { host, watcher } = watchedHost({ ...member(), 'tree-mount': mount });
+    t.after(() => watcher.close());
+    await watcher.inspect();
+    assert.ok(host.asked.includes('tree-guest-locks'));
+    return host.script.split("= done'").length - 1;
+  };
+  assert.equal(await countRequests(1), 3);
+  assert.ok((await countRequests('/dev/fuse')) > 9);
+});
+
 /** Polls an idle host for a minute, and resolves to the questions that started a program of Corosync or read /etc/pve. */
 async function listCostlyQuestions(
   t: TestContext,

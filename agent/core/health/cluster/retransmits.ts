@@ -2,7 +2,7 @@
 import type { Details } from '../finding.ts';
 
 /** A node that cannot deliver its messages sends each of them again about once a second (seen on Corosync 3.1.7). */
-const MANY_PER_SECOND = 4;
+export const MANY_PER_SECOND = 4;
 
 /** A reading of Corosync's counter of retransmits. */
 export interface RetransmitCount {

@@ -81,7 +81,7 @@ export interface OnDemandValues {
   /** Read only while a link may be down. */
   readonly network: NetworkEvidence;
   readonly pings: readonly PingedPath[];
-  /** Three readings of Corosync's counter, a second apart. */
+  /** Readings of Corosync's counter, a second apart: three, or fewer where these rule out a lasting loss. */
   readonly retransmits: readonly RetransmitCount[];
   /** The pauses in the log of the bundled engine, also those before its start `ageS` seconds ago. */
   readonly engineLog: { readonly pauses: readonly Pause[]; readonly ageS: number | null };

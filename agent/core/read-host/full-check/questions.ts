@@ -7,6 +7,7 @@ import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { SECTION_LAYOUT_SCRIPT } from '../../guests/conf/proxmox-sections.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
+import { MANY_PER_SECOND } from '../../health/cluster/retransmits.ts';
 import { formatLookups, hangScript } from '../../tool-output/machine-questions.ts';
 import type { Question, Answers } from '../../tool-output/sections.ts';
 import { forwardingScript } from '../../tool-output/ssh-forwarding.ts';
@@ -17,8 +18,10 @@ import { PENDING_SHELL } from '../../updates/corosync-builds.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { listNetworkQuestions } from './network-questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
+import { MIN_WRITES } from './read-machine.ts';
 import type { OnDemandValues } from '../../health/observation/on-demand.ts';
 
+const DISK_COUNTERS_SCRIPT = readScript('disk-counters.sh', import.meta.url);
 const DISK_TIMES_SCRIPT = readScript('disk-times.sh', import.meta.url);
 const PING_SIZES_SCRIPT = readScript('ping-sizes.sh', import.meta.url);
 const TREE_SCRIPT = readScript('tree.sh', import.meta.url);
@@ -56,19 +59,12 @@ const DATA_FOLDERS = '/var/lib/ringmaster/tree /var/lib/pve-cluster /var/lib/pac
 const DATA_FOLDER = `for one in ${DATA_FOLDERS} /var/lib; do data=$RINGMASTER_ROOT$one; [ ! -d "$data" ] || break; done`;
 
 /** The observation has one reading of the counter. A burst and a lasting loss differ only in several. */
-const RETRANSMITS = `pidof corosync >/dev/null || exit 0
-for second in 0 1 2; do
-  corosync-cmapctl -m stats -g stats.srp.mcast_retx 2>/dev/null | grep mcast_retx || exit 0
-  [ "$second" = 2 ] || sleep 1
-done`;
+const RETRANSMITS = withValues(readScript('retransmits.sh', import.meta.url), { many: MANY_PER_SECOND });
 
 const DISKS = withValues(readScript('disks.sh', import.meta.url), { data_folders: DATA_FOLDERS });
 
-/** The kernel counts the writes of a disk and their milliseconds (Documentation/admin-guide/iostats.rst). */
-const DISK_COUNTERS = `${DATA_FOLDER}
-echo "$one"
-device=$(findmnt -n -o SOURCE -T "$data" | tail -n 1 | sed 's/\\[.*//')
-[ ! -b "$device" ] || cat "/sys/class/block/$(basename "$(readlink -f "$device")")/stat"`;
+/** The kernel counts the writes of a disk and their milliseconds. */
+const diskCounters = (awaited: number): string => withValues(`${DATA_FOLDER}\n${DISK_COUNTERS_SCRIPT}`, { awaited });
 
 /** Where nothing may be written, a flush of the folder waits for the disk too. A sync(1) without --data would flush all disks. */
 const diskTimes = (mayWrite: boolean): string =>
@@ -113,7 +109,7 @@ export function questionsFor(subject: Subject): Question[] {
   const words = members.flatMap(({ addresses, name }) => [name, ...addresses.map(({ address }) => address)]);
   const names = [...new Set(words)].filter((word) => familyOf(word) === null && /^\w[\w.-]*$/.test(word));
   const commands = {
-    'disk-before': DISK_COUNTERS,
+    'disk-before': diskCounters(0),
     retransmits: usesCorosync ? RETRANSMITS : ':',
     'pmxcfs-runs-for': usesCorosync ? ':' : 'ps -o etimes= -C pmxcfs',
     pauses: hasAgent && !usesCorosync ? PAUSES : ':',
@@ -128,7 +124,7 @@ export function questionsFor(subject: Subject): Question[] {
     versions: VERSIONS_SCRIPT,
     'pending-corosync': usesCorosync && conf && listUpgradeWarnings(conf).length > 0 ? PENDING_SHELL : ':',
     'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
-    'disk-after': DISK_COUNTERS,
+    'disk-after': diskCounters(MIN_WRITES),
     ceph: leftFlagsScript(CEPH_S),
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
     'tree-waits': TREE_WAITS,

@@ -53,7 +53,7 @@ export const readDisks = (text: string): OnDemandValues['disks'] =>
   });
 
 /** Fewer writes than this give no average. */
-const MIN_WRITES = 5;
+export const MIN_WRITES = 5;
 
 /** `times`: the milliseconds of each flush, or null when they did not end within `limitMs`. */
 export function readDiskWait(
