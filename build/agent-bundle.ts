@@ -60,20 +60,24 @@ async function bundle(arches: readonly Arch[], directory: string): Promise<strin
   const ids = { x64: runtimeId(lock, 'x64'), arm64: runtimeId(lock, 'arm64') };
   const stamp = isCheckout ? await stampOfSources(Object.values(ids)) : await stampOfPackage();
   const isFresh = old !== null && oldStamp?.program === stamp.program && (await isIntact(directory, old.program));
-  const { version, program } = isFresh
-    ? old
-    : await (isCheckout ? programFromSources(directory, ids) : programOfPackage(directory));
 
   const runtimes: Partial<Record<Arch, Archive & { id: string }>> = {};
-  for (const arch of ARCHES) {
-    const had = old?.runtimes[arch];
-    if (had?.id === ids[arch] && oldStamp?.recipe === stamp.recipe && (await isIntact(directory, had)))
-      runtimes[arch] = had;
-    else if (arches.includes(arch)) {
-      const cache = join(ownOutput, 'cache');
-      runtimes[arch] = { id: ids[arch], ...(await buildRuntime(directory, cache, lock, arch)) };
+  const buildRuntimes = async (): Promise<void> => {
+    for (const arch of ARCHES) {
+      const had = old?.runtimes[arch];
+      if (had?.id === ids[arch] && oldStamp?.recipe === stamp.recipe && (await isIntact(directory, had)))
+        runtimes[arch] = had;
+      else if (arches.includes(arch)) {
+        const cache = join(ownOutput, 'cache');
+        runtimes[arch] = { id: ids[arch], ...(await buildRuntime(directory, cache, lock, arch)) };
+      }
     }
-  }
+  };
+  // Another thread compresses the runtime while the program is bundled.
+  const [{ version, program }] = await Promise.all([
+    isFresh ? old : isCheckout ? programFromSources(directory, ids) : programOfPackage(directory),
+    buildRuntimes(),
+  ]);
 
   const manifest: AgentManifest = { version, program, runtimes };
   if (JSON.stringify(manifest) !== JSON.stringify(old))

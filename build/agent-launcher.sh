@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # The executable of a version of the agent.
 
-here=$(dirname "$(readlink -f "$0")")
+here=$(readlink -f "$0")
+here=${here%/*}
 case $(uname -m) in
   x86_64 | amd64) runtime="$x64_runtime" ;;
   aarch64 | arm64) runtime="$arm64_runtime" ;;
@@ -28,7 +29,12 @@ fi
 NODE_COMPILE_CACHE="$here/compile-cache"
 case $here in /usr/*) NODE_COMPILE_CACHE=/var/cache/ringmaster-agent ;; esac
 export NODE_COMPILE_CACHE
-options=
+# V8 would let the space for new objects grow to tens of megabytes in a process that stays. The supervisor also needs no compiler.
+case $1 in
+  rpc | guests | metrics) options=--max-semi-space-size=2 ;;
+  supervise) options='--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug' ;;
+  *) options= ;;
+esac
 if [ "$1" = pmxcfs ]; then
   # malloc(3) keeps freed memory for the next large buffer: writes of 512 KiB are twice as fast then. pmxcfs returns it later.
   MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=8388608

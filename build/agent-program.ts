@@ -1,14 +1,15 @@
 /**
  * Builds the agent's program, the same for every architecture: commands.js (all code in one file, with the code of the store's
- * thread as a string), agent.mjs (which runs it), ringmaster-agent (sh), units/, manifest.json, share/ (manual pages, completions), and
+ * thread as a string), the small bundles of some commands, agent.mjs (which runs them), ringmaster-agent (sh), units/, manifest.json, share/ (manual pages, completions), and
  * the notices. Its bytes are the same on every system, so that a Mac and a Linux machine give the same source the same version.
  */
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { readScript } from '../agent/os/read-script.ts';
 import { withValues } from '../agent/core/shell-word.ts';
+import { SMALL_BUNDLES } from '../agent/cli/small-bundles/list.ts';
 import type { Arch } from './agent-runtime.ts';
 import { writeArchive, type Archive, type TarEntry } from './archive.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
@@ -22,11 +23,11 @@ export async function buildProgram(
   ids: Readonly<Record<Arch, string>>,
   packageVersion: string,
 ): Promise<{ version: string; program: Archive }> {
-  const { code, files } = await bundledCommands();
+  const { files, outputs } = await bundledCommands();
   const start = await bundled(join(project, 'agent', 'cli', 'installed-main.ts'), { format: 'esm' });
   const entries: TarEntry[] = [
     { name: 'agent.mjs', mode: 0o644, data: Buffer.from(start.code) },
-    { name: 'commands.js', mode: 0o644, data: Buffer.from(code) },
+    ...outputs.map(({ code, name }) => ({ name, mode: 0o644, data: Buffer.from(code) })),
     { name: NOTICES_FILE, mode: 0o644, data: Buffer.from(agentNotices(files)) },
     { name: 'ringmaster-agent', mode: 0o755, data: Buffer.from(wrapper(ids)) },
   ];
@@ -54,20 +55,35 @@ const withLf = (text: string): Buffer => Buffer.from(text.replaceAll('\r\n', '\n
 export const bundledAgent = (): Promise<Bundled> =>
   withEmbeddedParts((define) => bundledModule(join(project, 'agent', 'cli', 'main.ts'), define));
 
-/** The text is the function of a CommonJS module, which agent/cli/installed-main.ts calls. */
-const bundledCommands = (): Promise<Bundled> =>
-  withEmbeddedParts((define) =>
-    bundled(join(project, 'agent', 'cli', 'run-command.ts'), {
-      format: 'cjs',
-      define: { ...define, 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
-      supported: { 'dynamic-import': false },
-      banner: { js: "(function (module, require, __filename, __dirname) {\n'use strict';" },
-      footer: { js: '})' },
-    }),
-  );
+interface Bundles extends Bundled {
+  readonly outputs: readonly { readonly name: string; readonly code: string }[];
+}
+
+const smallEntry = (name: string): string => join(project, 'agent', 'cli', 'small-bundles', `${name}.ts`);
+
+/** Each text is the function of a CommonJS module, which agent/cli/code-cache.ts calls. */
+const asFunctions = (define: Record<string, string>): BuildOptions => ({
+  format: 'cjs',
+  define: { ...define, 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
+  supported: { 'dynamic-import': false },
+  banner: { js: "(function (module, require, __filename, __dirname) {\n'use strict';" },
+  footer: { js: '})' },
+});
+
+/** One build makes all bundles, so that each source is parsed once. */
+function bundledCommands(): Promise<Bundles> {
+  const small = Object.fromEntries(Object.keys(SMALL_BUNDLES).map((name) => [name, smallEntry(name)]));
+  const entries = { commands: join(project, 'agent', 'cli', 'run-command.ts'), ...small };
+  return withEmbeddedParts((define) => bundled(entries, asFunctions(define)));
+}
+
+/** For a checkout. The command must need neither the help texts nor the store's thread. */
+export const bundledSmallCommand = (name: string): Promise<Bundled> => bundled(smallEntry(name), asFunctions({}));
 
 /** `bundle` gets the definitions of the help texts and of the store's thread. */
-async function withEmbeddedParts(bundle: (define: Record<string, string>) => Promise<Bundled>): Promise<Bundled> {
+async function withEmbeddedParts<T extends Bundled>(
+  bundle: (define: Record<string, string>) => Promise<T>,
+): Promise<T> {
   const storeThread = await bundled(join(project, 'agent', 'pmxcfs', 'store', 'thread-program.ts'), {
     format: 'cjs',
     // Names the code in stack traces: a Worker made from a string has no file name.
@@ -76,11 +92,11 @@ async function withEmbeddedParts(bundle: (define: Record<string, string>) => Pro
     define: { 'import.meta.url': '""' },
   });
   const { helpTexts } = await import('../agent/cli/manual/help-texts.ts');
-  const { code, files } = await bundle({
+  const built = await bundle({
     RINGMASTER_HELP_TEXTS: JSON.stringify(JSON.stringify(helpTexts())),
     RINGMASTER_STORE_THREAD: JSON.stringify(storeThread.code),
   });
-  return { code, files: [...files, ...storeThread.files] };
+  return { ...built, files: [...built.files, ...storeThread.files] };
 }
 
 /** Bundles a program with all that it imports into the text of one file. */
@@ -99,16 +115,28 @@ const bundledModule = (entry: string, define: Readonly<Record<string, string>>):
 
 /**
  * esbuild moves every import of a Node module to the top of the file, where each command pays for it: node:http alone brings undici.
- * Through `require` these modules load only with the code that uses them.
+ * Through `require` these modules load only with the code that uses them. A module that only dropped code has imported is left out.
  */
 const loadsWhenUsed: Plugin = {
   name: 'loads-when-used',
   setup(plugin) {
     plugin.onResolve({ filter: /^node:(https?|tls|readline(\/promises)?)$/ }, ({ kind, path }) =>
-      kind === 'import-statement' ? { path, namespace: 'required' } : undefined,
+      kind === 'import-statement' ? { path, namespace: 'required', sideEffects: false } : undefined,
     );
+    plugin.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false }));
     plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
       contents: `module.exports = require('${path}');`,
+    }));
+  },
+};
+
+/** Importing a file of the agent has no effect, so a small bundle can leave out each file whose exports it does not use. */
+const dropsUnusedFiles: Plugin = {
+  name: 'drops-unused-files',
+  setup(plugin) {
+    plugin.onResolve({ filter: /^\.\.?\/.*\.ts$/ }, ({ path, resolveDir }) => ({
+      path: join(resolveDir, path),
+      sideEffects: false,
     }));
   },
 };
@@ -117,24 +145,26 @@ const loadsWhenUsed: Plugin = {
 const asAscii = (code: string): string =>
   code.replaceAll(/[\u0080-\uffff]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
+/** `code` is the text of the first output. */
+async function bundled(entry: string | Record<string, string>, options: BuildOptions): Promise<Bundles> {
   const { outputFiles, metafile } = await build({
     ...options,
     absWorkingDir: project,
     metafile: true,
-    entryPoints: [entry],
+    entryPoints: typeof entry === 'string' ? [entry] : entry,
+    outdir: 'dist',
     bundle: true,
     write: false,
     platform: 'node',
     target: 'node26',
     external: ['koffi'],
-    plugins: [loadsWhenUsed, scriptFiles],
+    plugins: [loadsWhenUsed, dropsUnusedFiles, scriptFiles],
     legalComments: 'inline',
     logLevel: 'warning',
   });
-  const [file] = outputFiles;
-  if (file === undefined) throw new Error('esbuild gave no output');
-  return { code: asAscii(file.text), files: filesOf(metafile) };
+  const outputs = outputFiles.map(({ path, text }) => ({ name: basename(path), code: asAscii(text) }));
+  if (outputs[0] === undefined) throw new Error('esbuild gave no output');
+  return { code: outputs[0].code, outputs, files: filesOf(metafile) };
 }
 
 const AGENT_LAUNCHER_SCRIPT = readScript('agent-launcher.sh', import.meta.url);

@@ -33,7 +33,9 @@ export async function writeArchive(folder: string, name: string, entries: readon
   const file = join(folder, name);
   const partial = `${file}.${process.pid}`;
   // The first start waits for it. Level 6 takes three times as long for a tenth less.
-  await pipeline(Readable.from([await tarOf(entries)]), createGzip({ level: 1 }), createWriteStream(partial));
+  // With large chunks the compression rarely waits for the main thread.
+  const gzip = createGzip({ level: 1, chunkSize: 16 * 1024 * 1024 });
+  await pipeline(Readable.from([await tarOf(entries)]), gzip, createWriteStream(partial));
   await rename(partial, file);
   return { file: name, sha256: await hashOf(file, 'sha256', 'hex'), bytes: (await stat(file)).size };
 }

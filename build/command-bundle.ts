@@ -4,12 +4,18 @@ import { build } from 'esbuild';
 import { readScript } from '../agent/os/read-script.ts';
 import { withValues } from '../agent/core/shell-word.ts';
 import { replaceFile } from '../agent/os/durable-file.ts';
+import { bundledSmallCommand } from './agent-program.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { recordBuild } from './build-record.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
+import { describeBuild, type BundleName } from './checkout-bundles.ts';
 import COMMANDS from './commands.json' with { type: 'json' };
 import { scriptFiles } from './script-files.ts';
 import { project } from './project.ts';
+
+/** The bundle runs when Node starts it. As a script it is the function of a module, which agent/cli/code-cache.ts calls. */
+const WRAPPER =
+  "((run) => (typeof module === 'object' ? run(module, require, __filename, __dirname) : run))(function (module, require, __filename, __dirname) {";
 
 /** Resolves to the files that it has read, relative to the project. */
 export async function buildCommand(file: string): Promise<string[]> {
@@ -29,7 +35,8 @@ export async function buildCommand(file: string): Promise<string[]> {
     external: OPTIONAL_MODULES,
     plugins: [scriptFiles],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
-    banner: { js: `'use strict';const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
+    banner: { js: `${WRAPPER}'use strict';const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
+    footer: { js: '})' },
     legalComments: 'inline',
     logLevel: 'error',
   });
@@ -49,9 +56,17 @@ export const RUN_SUBCOMMAND = withValues(readScript('run-subcommand.sh', import.
   watch_options: COMMANDS.watchOptions.join(' '),
 });
 
-// In a checkout, ringmaster.cjs runs this file when the bundle is stale.
+async function buildSmallCommand(name: BundleName, file: string): Promise<readonly string[]> {
+  const { code, files } = await bundledSmallCommand(name);
+  replaceFile(file, code);
+  return files;
+}
+
+// checkout-bundles.ts runs this file when a bundle is stale.
 if (import.meta.main) {
+  const name = process.argv[2] as BundleName;
   const startedMs = Date.now();
-  const inputs = await buildCommand(join(project, ...COMMANDS.build.outputs));
-  recordBuild({ root: project, ...COMMANDS.build }, inputs, startedMs);
+  const described = describeBuild(name);
+  const file = join(project, ...described.outputs);
+  recordBuild(described, await (name === 'command' ? buildCommand(file) : buildSmallCommand(name, file)), startedMs);
 }

@@ -5,11 +5,10 @@
  * commands.json run without a window.
  */
 require('./runtime.cjs');
-const { spawnSync } = require('node:child_process');
 const { existsSync } = require('node:fs');
 const { runMain } = require('node:module');
 const { join } = require('node:path');
-const { build, names, watchOptions, watchVariables } = require('./commands.json');
+const { names, watchOptions, watchVariables } = require('./commands.json');
 
 const project = join(__dirname, '..');
 const COMMANDS = {
@@ -18,16 +17,6 @@ const COMMANDS = {
   agent: { source: 'agent-bundle.ts', built: 'agent-bundle.mjs' },
 };
 
-/** A checkout that this user cannot write to runs the sources, which is slower. */
-function findSubcommands() {
-  const source = join(project, 'electron', 'command', 'main.ts');
-  if (!existsSync(source)) return join(project, 'dist', 'npm', 'build', 'command.cjs');
-  const isBuilt =
-    require('./build-record.ts').isBuildCurrent({ root: project, ...build }) ||
-    spawnSync(process.execPath, [join(__dirname, 'command-bundle.ts')], { stdio: 'ignore' }).status === 0;
-  return isBuilt ? join(project, ...build.outputs) : source;
-}
-
 function findProgram() {
   const named = Object.hasOwn(COMMANDS, process.argv[2] ?? '') ? process.argv.splice(2, 1)[0] : undefined;
   const { source, built } = named === undefined ? { source: 'start.ts', built: 'start.mjs' } : COMMANDS[named];
@@ -35,10 +24,29 @@ function findProgram() {
   return existsSync(sourceFile) ? sourceFile : join(project, 'dist', 'npm', 'build', built);
 }
 
-process.argv[1] = names.includes(process.argv[2]) ? findSubcommands() : findProgram();
-// V8 and malloc(3) read these settings only when a process starts. Windows has no execve(2).
-if (process.argv[2] === 'watch' && process.platform !== 'win32') {
-  const args = [process.execPath, ...watchOptions, ...process.argv.slice(1)];
-  process.execve(process.execPath, args, { ...process.env, ...watchVariables });
+function runSubcommand(name) {
+  const source = join(project, 'electron', 'command', 'main.ts');
+  const isCheckout = existsSync(source);
+  const installed = join(project, 'dist', 'npm', 'build', 'command.cjs');
+  // The help loads only a few sources, which is faster than to check those of the bundle.
+  const bundle = !isCheckout
+    ? installed
+    : name === 'help'
+      ? null
+      : require('./checkout-bundles.ts').ensureBundle('command');
+  process.argv[1] = bundle ?? source;
+  // V8 and malloc(3) read these settings only when a process starts. Windows has no execve(2).
+  if (name === 'watch' && process.platform !== 'win32') {
+    const args = [process.execPath, ...watchOptions, ...process.argv.slice(1)];
+    process.execve(process.execPath, args, { ...process.env, ...watchVariables });
+  }
+  if (!isCheckout || bundle === null) runMain();
+  // A command that ends with "unknown" may have run only a part of its code.
+  else require('../agent/cli/code-cache.ts').loadBundle(bundle, (exitCode = 3) => exitCode !== 3, `command-${name}`);
 }
-runMain();
+
+if (names.includes(process.argv[2])) runSubcommand(process.argv[2]);
+else {
+  process.argv[1] = findProgram();
+  runMain();
+}

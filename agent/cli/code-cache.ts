@@ -2,18 +2,25 @@
  * Keeps the code that V8 has compiled while a command ran, so that later commands start faster. Node's own cache is written before
  * the program runs, and so lacks every function that V8 compiles at its first call.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { Script } from 'node:vm';
-import { crc32 } from 'node:zlib';
+import type * as vm from 'node:vm';
+
+// An import would also load the parts that these modules load on demand, such as the streams of files.
+const { readFileSync, rmSync, writeFileSync } = process.getBuiltinModule('node:fs');
+const { createRequire, getCompileCacheDir } = process.getBuiltinModule('node:module');
+const path = process.getBuiltinModule('node:path');
+const { Script } = process.getBuiltinModule('node:vm');
+const { crc32 } = process.getBuiltinModule('node:zlib');
+
+/** A daemon does not exit, so it saves the cache after this delay, when it has loaded its modules. */
+const SAVE_AFTER_MS = 3000;
 
 /** The length of the header is a multiple of 8, because V8 reads aligned code faster. */
 const HEADER_BYTES = 32;
 
-export interface CompiledBundle {
-  readonly script: Script;
-  /** Writes the cache, unless it is up to date. Never throws. */
-  readonly save: () => void;
+interface CompiledBundle {
+  readonly script: vm.Script;
+  /** Writes the cache, unless it is up to date. The code of a complete run replaces that of a smaller one. Never throws. */
+  readonly save: (isComplete: boolean) => void;
 }
 
 interface Cache {
@@ -25,9 +32,9 @@ interface Cache {
 const formatHeader = (sourceSum: number, { code, isComplete }: Cache): string =>
   `${sourceSum} ${crc32(code)} ${isComplete ? 'complete' : 'partial'}`.padEnd(HEADER_BYTES);
 
-function readCache(path: string, sourceSum: number): Cache | null {
+function readCache(cacheFile: string, sourceSum: number): Cache | null {
   try {
-    const bytes = readFileSync(path);
+    const bytes = readFileSync(cacheFile);
     const header = bytes.toString('latin1', 0, HEADER_BYTES);
     const cache = { code: bytes.subarray(HEADER_BYTES), isComplete: header.includes('complete') };
     return header === formatHeader(sourceSum, cache) ? cache : null;
@@ -37,35 +44,46 @@ function readCache(path: string, sourceSum: number): Cache | null {
 }
 
 /** Writes the file in place. If the write is interrupted, the checksum does not match, and the next command ignores the file. */
-function writeCache(path: string, sourceSum: number, cache: Cache): void {
+function writeCache(cacheFile: string, sourceSum: number, cache: Cache): void {
   try {
-    writeFileSync(path, Buffer.concat([Buffer.from(formatHeader(sourceSum, cache)), cache.code]), { mode: 0o600 });
+    writeFileSync(cacheFile, Buffer.concat([Buffer.from(formatHeader(sourceSum, cache)), cache.code]), { mode: 0o600 });
   } catch {
     try {
       // The disk may be full, and a part of the file is useless.
-      rmSync(path, { force: true });
+      rmSync(cacheFile, { force: true });
     } catch {
       // The folder is read-only.
     }
   }
 }
 
-/**
- * Compiles the bundle in `file`, which must contain only ASCII. Without a `folder`, nothing is cached. Set `isComplete` for a command
- * that loads most modules of the bundle. Its compiled code then replaces a cache that a smaller command has written.
- */
-export function compileBundle(file: string, folder: string | undefined, isComplete: boolean): CompiledBundle {
+/** Compiles the bundle in `file`, which must contain only ASCII. Without a `folder`, nothing is cached. */
+export function compileBundle(file: string, folder: string | undefined, name = path.parse(file).name): CompiledBundle {
   const source = readFileSync(file);
   const sourceSum = crc32(source);
-  const path = folder === undefined ? null : join(folder, 'commands.bin');
-  const cache = path === null ? null : readCache(path, sourceSum);
+  const cacheFile = folder === undefined ? null : path.join(folder, `${name}.bin`);
+  const cache = cacheFile === null ? null : readCache(cacheFile, sourceSum);
   const script = new Script(source.toString('latin1'), { filename: file, cachedData: cache?.code });
-  let isCurrent = cache !== null && script.cachedDataRejected !== true && (cache.isComplete || !isComplete);
+  let wasComplete = script.cachedDataRejected === false ? cache?.isComplete : undefined;
   return {
     script,
-    save() {
-      if (path !== null && !isCurrent) writeCache(path, sourceSum, { code: script.createCachedData(), isComplete });
-      isCurrent = true;
+    save(isComplete) {
+      if (cacheFile === null || wasComplete === true || wasComplete === isComplete) return;
+      writeCache(cacheFile, sourceSum, { code: script.createCachedData(), isComplete });
+      wasComplete = isComplete;
     },
   };
+}
+
+/**
+ * Runs a bundle whose text is the function of a CommonJS module, and returns its exports. The cache is in Node's folder for compiled
+ * code, which has a subfolder for each version, set of options and user. `isComplete` gets no exit code while the process runs.
+ */
+export function loadBundle(file: string, isComplete: (exitCode?: number) => boolean, name?: string): unknown {
+  const { save, script } = compileBundle(file, getCompileCacheDir(), name);
+  process.once('exit', (exitCode) => save(isComplete(exitCode)));
+  setTimeout(() => save(isComplete()), SAVE_AFTER_MS).unref();
+  const bundle = { exports: {} };
+  (script.runInThisContext() as (...args: unknown[]) => void)(bundle, createRequire(file), file, path.dirname(file));
+  return bundle.exports;
 }

@@ -1,14 +1,16 @@
 /** `pvecm`: forms, shows and changes a cluster. Commands and options are those of Proxmox VE's pvecm(1), and some more. */
-import { Argument, Command, CommanderError } from 'commander';
+import { Argument, type Command } from 'commander';
 import type { NodeLayout } from '../os/layout.ts';
-import { messageOf } from '../core/result.ts';
 import { applyEffects } from './command-effects.ts';
 import { completionScript, type Shell } from './manual/completion.ts';
 import { addManualHelp } from './manual/add-help.ts';
 import { addBridgeCommand } from './guests/pvecm-bridge.ts';
 import { addClusterCommands } from './engine/pvecm-cluster.ts';
+import { addNodesCommand } from './engine/pvecm-nodes.ts';
+import { addStatusCommand } from './engine/pvecm-status.ts';
 import { addConfCommands } from './configuration/pvecm-conf.ts';
-import { EXIT_USAGE, NotInCluster, openContext, type PvecmContext } from './pvecm-context.ts';
+import type { PvecmContext } from './pvecm-context.ts';
+import { emptyPvecm, runPvecm } from './run-pvecm.ts';
 import { groupCommandsInHelp } from './pvecm-help-groups.ts';
 import { addDoctorCommand } from './health/pvecm-doctor.ts';
 import { addExplainCommand } from './health/pvecm-explain.ts';
@@ -28,32 +30,16 @@ import { addNetworkCommands } from './configuration/pvecm-network.ts';
 import { addProbeCommand } from './health/pvecm-probe.ts';
 import { addUpgradeCommand } from './installation/pvecm-upgrade.ts';
 import { addRollingCommands } from './rolling/pvecm-rolling.ts';
-import { complain, print } from './terminal.ts';
+import { print } from './terminal.ts';
 
-export async function run(args: string[], layout: NodeLayout): Promise<number> {
-  const interrupted = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
-  await using context = openContext(layout, interrupted.signal);
-  try {
-    await pvecmProgram(context).parseAsync(args.map(longOption), { from: 'user' });
-    return context.exitCode;
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
-    complain(`pvecm: ${messageOf(error)}\n`);
-    return error instanceof NotInCluster ? EXIT_USAGE : 1;
-  }
-}
-
-/** Proxmox VE's tools take long options with one dash too: -ring0_addr. */
-export const longOption = (arg: string): string => (/^-[a-z][a-z0-9_-]+(=|$)/.test(arg) ? `-${arg}` : arg);
+export const run = (args: string[], layout: NodeLayout): Promise<number> => runPvecm(args, layout, pvecmProgram);
 
 export function pvecmProgram(context: PvecmContext): Command {
-  const program = new Command('pvecm')
-    .description('create and manage a Corosync cluster')
-    .exitOverride()
-    .configureOutput({ writeErr: complain });
+  const program = emptyPvecm();
   applyEffects(program, context.node, context.watcher({}).signal);
   addMemberCommands(program, context);
+  addStatusCommand(program, context);
+  addNodesCommand(program, context);
   addClusterCommands(program, context);
   addRemovalCommands(program, context);
   addMayStopCommand(program, context);

@@ -1,16 +1,7 @@
-/** Runs `ringmaster-agent COMMAND [ARGUMENTS]`. All commands are in one bundled file. */
-import { type NodeLayout, nodeLayout } from '../os/layout.ts';
-import { agentVersion, shownVersion } from '../os/program.ts';
-import { messageOf } from '../core/result.ts';
-import { complain } from './terminal.ts';
-import { ignoreWriteErrors } from '../os/daemon-output.ts';
+/** Runs `ringmaster-agent COMMAND [ARGUMENTS]`. One bundle has all commands, and some also have a small one (small-bundles/). */
+import { dispatch, type Commands } from './dispatch.ts';
 
-interface Command {
-  /** Runs the command and resolves to its exit code. */
-  run(args: string[], layout: NodeLayout): Promise<number>;
-}
-
-const commands: Readonly<Record<string, (args: string[]) => Promise<Command>>> = {
+const commands: Commands = {
   // `pvecm explain` can read saved logs without a cluster node. It then skips the other pvecm commands, which are slow to load in a checkout.
   pvecm: async (args) =>
     (args[0] === 'explain' ? (await import('./health/pvecm-explain.ts')).ofSavedLogs(args.slice(1)) : null) ??
@@ -46,43 +37,7 @@ const commands: Readonly<Record<string, (args: string[]) => Promise<Command>>> =
   install: () => import('./installation/install.ts'),
   uninstall: () => import('./installation/uninstall.ts'),
   greet: () => import('./members/greet.ts'),
-  version: () => Promise.resolve({ run: printVersion }),
+  version: () => import('./installation/version.ts'),
 };
 
-/** Their standard output is a log. For the others it is the answer, and its loss is a failure. */
-const LOGGING = new Set(['pmxcfs', 'engine', 'supervise', 'prepare', 'guests', 'install']);
-
-function printVersion(): Promise<number> {
-  process.stdout.write(`${agentVersion()}\n`);
-  return Promise.resolve(0);
-}
-
-export async function runCommand(): Promise<void> {
-  const [name = '', ...args] = process.argv.slice(2);
-  const load = Object.hasOwn(commands, name) ? commands[name] : undefined;
-  // It counts only when it stands alone, because it may also be the value of an option, or a part of a guest's command.
-  const rest = load === undefined ? [name, ...args] : args;
-  if (rest.length === 1 && /^(--?version|-V)$/.test(rest[0] ?? '')) {
-    process.stdout.write(`${load === undefined ? 'ringmaster-agent' : name} (Ringmaster) ${shownVersion()}\n`);
-    return;
-  }
-  if (load === undefined) {
-    process.stderr.write(`usage: ringmaster-agent ${Object.keys(commands).join('|')} [arguments]\n`);
-    process.exitCode = 2;
-    return;
-  }
-  ignoreWriteErrors(process.stderr);
-  if (LOGGING.has(name)) ignoreWriteErrors(process.stdout);
-  try {
-    const command = await load(args);
-    const code = await command.run(args, nodeLayout());
-    // Exit although a command may have left a socket open.
-    process.stdout.write('', () => process.exit(code));
-  } catch (error) {
-    complain(`${name}: ${messageOf(error)}\n`);
-    if (process.env['RINGMASTER_TRACE'] !== undefined && error instanceof Error) {
-      process.stderr.write(`${error.stack ?? ''}\n`);
-    }
-    process.exit(1);
-  }
-}
+export const runCommand = (): Promise<void> => dispatch(commands);

@@ -13,7 +13,8 @@ export type VersionGap = 'older' | 'too-old' | 'newer';
 /** Compares the releases before the hyphen. Builds of one release are equal, and so is a checkout, whose version is `source`. */
 export function compareReleases(left: string, right: string): number {
   const [first, second] = [left, right].map((version) => /^\d+\.\d+\.\d+/.exec(version)?.[0]);
-  return first === undefined || second === undefined ? 0 : first.localeCompare(second, 'en', { numeric: true });
+  if (first === undefined || second === undefined || first === second) return 0;
+  return first.localeCompare(second, 'en', { numeric: true });
 }
 
 /** Null when both belong to the same release. */

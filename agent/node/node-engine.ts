@@ -37,7 +37,8 @@ export class NodeEngine implements EngineControl {
 
   /** Waits for the engine's first answer: a command asks once and ends. */
   async settled(deadlineMs: number): Promise<EngineStatus | null> {
-    await until(() => this.status()?.state.kind !== 'down', deadlineMs, 20);
+    // A running engine answers within milliseconds, and every command waits here.
+    await until(() => this.status()?.state.kind !== 'down', deadlineMs, 4);
     return this.status();
   }
 

@@ -1,12 +1,11 @@
 /** `ringmaster acknowledge`: ends the warnings about past events, such as a fencing, as the button of the app does. */
-import type { Command } from 'commander';
 import { nodeNamed } from '../../agent/core/conf/named-node.ts';
 import { withEffects, type Finding } from '../../agent/core/health/finding.ts';
 import { formatEventTime, listAcknowledgements } from '../../agent/core/health/past-events.ts';
 import type { Instruction } from '../../agent/core/health/presenter/remedy-lines.ts';
 import type { ClusterView } from '../host/api.ts';
 import type { Client } from './back-end.ts';
-import { formatCommand, repeated, withLoginOptions, type LoginOptions } from './options.ts';
+import { formatCommand, type LoginOptions } from './options.ts';
 import { printEnding, toUnknown, type Ending } from './outcome.ts';
 import { EXIT, progress } from './output.ts';
 import { Session } from './session.ts';
@@ -20,21 +19,13 @@ interface Outcome extends Ending<'acknowledged' | 'unchanged' | 'unknown'> {
   readonly events?: readonly { readonly id: string; readonly node: string; readonly time: string }[];
 }
 
-export function addAcknowledgeCommand(program: Command): void {
-  const command = program
-    .command('acknowledge')
-    .description('end the warnings about past events, such as a fencing')
-    .argument('<target...>', 'the cluster')
-    .option('--node <node>', 'only the events of this node (repeatable)', repeated)
-    .option('--include-errors', 'also the errors, such as a fencing that did not stop its node')
-    .option('--json', 'print JSON');
-  withLoginOptions(command, '0 acknowledged or nothing to acknowledge, 3 unknown.').action(
-    async (targets: readonly string[], options: Choices & LoginOptions & { readonly json?: boolean }) => {
-      const ending: Outcome = await run(targets, options).catch(toUnknown);
-      const json = options.json === true ? { events: ending.events ?? [] } : null;
-      printEnding(ending, ending.outcome === 'unknown' ? EXIT.unknown : EXIT.ok, json);
-    },
-  );
+export async function acknowledge(
+  targets: readonly string[],
+  options: Choices & LoginOptions & { readonly json?: boolean },
+): Promise<void> {
+  const ending: Outcome = await run(targets, options).catch(toUnknown);
+  const json = options.json === true ? { events: ending.events ?? [] } : null;
+  printEnding(ending, ending.outcome === 'unknown' ? EXIT.unknown : EXIT.ok, json);
 }
 
 async function run(targets: readonly string[], options: Choices & LoginOptions): Promise<Outcome> {

@@ -1,5 +1,4 @@
 /** `ringmaster apply`: puts a corosync.conf on trial, and keeps it only if the checks pass. */
-import { Option, type Command } from 'commander';
 import { messageOf } from '../../agent/core/result.ts';
 import { quote } from '../../agent/core/shell-word.ts';
 import { withFullStop } from '../../agent/core/typography.ts';
@@ -7,10 +6,9 @@ import { until } from '../../agent/os/wait.ts';
 import type { ApplyConfRequest, ClusterView, ConfPlan } from '../host/api.ts';
 import type { Client } from './back-end.ts';
 import { awaitOutcome, catchInterrupts, followOperation } from './follow-operation.ts';
-import { repeated, secondsFrom, withLoginOptions } from './options.ts';
 import { refuse } from './outcome.ts';
 import { progress } from './output.ts';
-import { listChoices, runWithPlan, withFileOptions, type Outcome, type PlanOptions } from './plan.ts';
+import { listChoices, runWithPlan, type Outcome, type PlanOptions } from './plan.ts';
 
 interface Choices {
   readonly yes?: boolean;
@@ -31,33 +29,14 @@ const ROLLBACK_MS = 180_000;
 /** The reports of the nodes lag behind an operation. */
 const REPORT_MS = 10_000;
 
-export function addApplyCommand(program: Command): void {
-  const command = withFileOptions(program.command('apply'))
-    .description('apply a corosync.conf; keep it if the checks pass, and roll it back otherwise')
-    .option('--yes', 'make the change; without it, only the plan is printed')
-    .addOption(new Option('--disarm-ha', 'disarm HA until the change is kept or rolled back').conflicts('keepHaArmed'))
-    .option('--keep-ha-armed', 'leave HA armed although the plan advises to disarm it')
-    .option('--keep-timers', 'do not raise the timers of Pacemaker and sbd that the plan names')
-    .option('--allow-unsafe-rollback', 'apply although the present file is too broken to roll back to')
-    .option('--allow-quorum-loss', 'apply although the network test shows a loss of quorum, to test the rollback')
-    .option('--accept-loss <key>', 'keep the change despite this loss, such as link:1 (repeatable)', repeated)
-    .option(
-      '--confirm-within <seconds>',
-      'the nodes roll back by themselves after this time',
-      secondsFrom(5, 3600),
-      60,
-    );
-  const exitCodes = '0 kept or nothing to change, 1 rolled back, 2 refused, 3 unknown or not fully rolled back.';
-  withLoginOptions(command, exitCodes).action((file: string, options: Choices & PlanOptions) =>
-    runWithPlan(file, options, async (session, cluster, plan) => {
-      const refusal = await session.whyRefused('apply-conf', cluster);
-      const reasons = refusal === null ? listUnconfirmed(plan, options) : [refusal];
-      if (reasons.length > 0) return refuse(...reasons);
-      const signal = catchInterrupts('Interrupted. Rolling back; press Ctrl+C again to stop waiting.', BY_THEMSELVES);
-      return applyPlan({ client: session, clusterId: cluster.id, signal, report: progress }, plan, options);
-    }),
-  );
-}
+export const apply = (file: string, options: Choices & PlanOptions): Promise<void> =>
+  runWithPlan(file, options, async (session, cluster, plan) => {
+    const refusal = await session.whyRefused('apply-conf', cluster);
+    const reasons = refusal === null ? listUnconfirmed(plan, options) : [refusal];
+    if (reasons.length > 0) return refuse(...reasons);
+    const signal = catchInterrupts('Interrupted. Rolling back; press Ctrl+C again to stop waiting.', BY_THEMSELVES);
+    return applyPlan({ client: session, clusterId: cluster.id, signal, report: progress }, plan, options);
+  });
 
 /** `--yes` makes none of the risky choices. */
 export function listUnconfirmed(plan: ConfPlan, choices: Choices): string[] {

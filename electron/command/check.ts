@@ -2,12 +2,11 @@
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { Option, type Command } from 'commander';
 import { MAX_CAPTURE_BYTES } from '../../agent/core/intake/capture-format.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { CaptureFile } from '../host/api.ts';
 import { adviseAcknowledging } from './acknowledge.ts';
-import { withLoginOptions, type LoginOptions } from './options.ts';
+import type { LoginOptions } from './options.ts';
 import { EXIT, print, printJson } from './output.ts';
 import { readInput } from './read-input.ts';
 import { formatMetrics, formatText, type MoreAdvice } from './report-formats.ts';
@@ -21,18 +20,7 @@ interface CheckOptions extends LoginOptions {
   readonly brief?: boolean;
 }
 
-export function addCheckCommand(program: Command): void {
-  const command = program
-    .command('check')
-    .description('print the six checks and the findings with their fixes; changes nothing')
-    .argument('<target...>', 'a host, a saved cluster, or a file: a capture, a report or status output (- is stdin)')
-    .addOption(new Option('--json', 'print JSON').conflicts(['prometheus', 'brief']))
-    .addOption(new Option('--prometheus', 'print metrics in the text format of Prometheus').conflicts('brief'))
-    .option('--brief', 'leave out the findings, for Nagios and Icinga');
-  withLoginOptions(command, '0 OK, 1 warning, 2 critical, 3 unknown.').action(check);
-}
-
-async function check(targets: readonly string[], options: CheckOptions): Promise<void> {
+export async function check(targets: readonly string[], options: CheckOptions): Promise<void> {
   const { files = [], hosts = [] } = Object.groupBy(new Set(targets), (target) => (isFile(target) ? 'files' : 'hosts'));
   const subjects = (await Promise.all([read(hosts, options, readClusters), read(files, options, readFiles)])).flat();
   const reports = subjects.map(buildReport);

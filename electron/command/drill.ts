@@ -1,8 +1,7 @@
 /** `ringmaster drill`: makes a failure for real, and compares the result with the forecast. */
 import { writeFileSync } from 'node:fs';
-import { InvalidArgumentError, Option, type Command } from 'commander';
 import { listed } from '../../agent/core/conf/named-node.ts';
-import { listAffected, NOT_MEASURED, parseService } from '../../agent/core/drill/drill.ts';
+import { listAffected, NOT_MEASURED } from '../../agent/core/drill/drill.ts';
 import type { Drill, DrillRequest, Fault } from '../../agent/core/drill/drill.ts';
 import { describeOutages, listRows, OUTCOME_WORDS } from '../../agent/core/drill/rows.ts';
 import { messageOf } from '../../agent/core/result.ts';
@@ -10,7 +9,7 @@ import { until } from '../../agent/os/wait.ts';
 import type { ClusterView } from '../host/api.ts';
 import type { Client } from './back-end.ts';
 import { catchInterrupts } from './follow-operation.ts';
-import { withLoginOptions, type LoginOptions } from './options.ts';
+import type { LoginOptions } from './options.ts';
 import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
 import { EXIT, progress, tellOnce } from './output.ts';
 import { Session } from './session.ts';
@@ -43,58 +42,24 @@ interface Outcome extends Ending<keyof typeof EXIT_CODES> {
   readonly report?: unknown;
 }
 
-function invalid(message: string): never {
-  throw new InvalidArgumentError(message);
-}
-
-export function addDrillCommand(program: Command): void {
-  const KINDS = ['isolate', 'power', 'link', 'qdevice', 'stop'];
-  const oneOf = (option: Option): Option => option.conflicts(KINDS.filter((kind) => kind !== option.name()));
-  const toLink = (text: string): number => (/^[0-7]$/.test(text) ? Number(text) : invalid('Enter a link from 0 to 7.'));
-  const toService = (text: string) => parseService(text) ?? invalid('Enter ADDRESS:PORT.');
-  const command = program
-    .command('drill')
-    .description('make a failure for real, and compare the result with the forecast')
-    .argument('<target...>', 'the cluster')
-    .addOption(oneOf(new Option('--isolate <node>', 'cut this node off, so that it is fenced')))
-    .addOption(oneOf(new Option('--power <node>', 'only watch while you cut the power of this node')))
-    .addOption(oneOf(new Option('--link <number>', 'block this link').argParser(toLink)))
-    .addOption(
-      new Option('--node <node>', 'block the link only on this node').conflicts(
-        KINDS.filter((kind) => kind !== 'link'),
-      ),
-    )
-    .addOption(oneOf(new Option('--qdevice', 'block the QDevice')))
-    .addOption(oneOf(new Option('--stop', 'end the drill that is running')))
-    .addOption(
-      new Option('--guests <action>', 'what happens first to guests without HA').choices(['migrate', 'shut-down']),
-    )
-    .option('--watch <address:port>', 'measure the outage of this service', toService)
-    .option('--confirm <cluster>', 'accept that workloads are interrupted, by the name of the cluster')
-    .option('--yes', 'run the drill; without it, only the plan is printed')
-    .option('--report <file>', 'save the report as HTML')
-    .option('--json', 'print JSON');
-  withLoginOptions(command, '0 passed, 1 failed or stopped, 2 refused, 3 unknown.').action(
-    async (targets: readonly string[], options: Choices & LoginOptions) => {
-      let session: Session | undefined;
-      const run = async (): Promise<Outcome> => {
-        const fault = options.stop === true ? null : toFault(options);
-        session = new Session(targets, options, 'change');
-        await session.connect();
-        const { cluster } = session.requireCluster();
-        if (fault === null) return session.api.stopDrill(cluster.id).then(() => STOPPED);
-        const refusal = await session.whyRefused('drill', cluster);
-        if (refusal !== null) return refuse(refusal);
-        const interrupt = () => catchInterrupts('Interrupted. Stopping the drill.', 'The block ends by itself.');
-        return runDrill(session, cluster, fault, options, interrupt);
-      };
-      const result: Outcome = await run().catch(toUnknown);
-      session?.close();
-      const json = options.json === true ? { report: result.report ?? null } : null;
-      const hasRun = result.outcome !== 'refused' && result.outcome !== 'unknown';
-      printEnding(result, result === STOPPED ? EXIT.ok : EXIT_CODES[result.outcome], json, hasRun);
-    },
-  );
+export async function drill(targets: readonly string[], options: Choices & LoginOptions): Promise<void> {
+  let session: Session | undefined;
+  const run = async (): Promise<Outcome> => {
+    const fault = options.stop === true ? null : toFault(options);
+    session = new Session(targets, options, 'change');
+    await session.connect();
+    const { cluster } = session.requireCluster();
+    if (fault === null) return session.api.stopDrill(cluster.id).then(() => STOPPED);
+    const refusal = await session.whyRefused('drill', cluster);
+    if (refusal !== null) return refuse(refusal);
+    const interrupt = () => catchInterrupts('Interrupted. Stopping the drill.', 'The block ends by itself.');
+    return runDrill(session, cluster, fault, options, interrupt);
+  };
+  const result: Outcome = await run().catch(toUnknown);
+  session?.close();
+  const json = options.json === true ? { report: result.report ?? null } : null;
+  const hasRun = result.outcome !== 'refused' && result.outcome !== 'unknown';
+  printEnding(result, result === STOPPED ? EXIT.ok : EXIT_CODES[result.outcome], json, hasRun);
 }
 
 const STOPPED: Outcome = { outcome: 'stopped', message: 'The drill was stopped.' };

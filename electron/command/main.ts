@@ -2,8 +2,6 @@
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { messageOf } from '../../agent/core/result.ts';
-import { findSettingsFolder } from './back-end.ts';
-import { followDamage } from './damaged-settings.ts';
 import type { LoginOptions } from './options.ts';
 import { EXIT, flushOutput, progress } from './output.ts';
 import { createProgram } from './program.ts';
@@ -11,7 +9,9 @@ import { createProgram } from './program.ts';
 async function main(): Promise<void> {
   let printDamage: (() => void) | undefined;
   try {
-    const program = createProgram().hook('preAction', (_, command) => {
+    const program = createProgram().hook('preAction', async (_, command) => {
+      const { findSettingsFolder } = await import('./back-end.ts');
+      const { followDamage } = await import('./damaged-settings.ts');
       printDamage = followDamage(findSettingsFolder(command.opts<LoginOptions>().settings), command.name() === 'check');
     });
     await program.parseAsync();

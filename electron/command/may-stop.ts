@@ -1,5 +1,4 @@
 /** `ringmaster may-stop`: the forecast for a shutdown of some nodes. It changes nothing. */
-import { Option, type Command } from 'commander';
 import { nodeNamed } from '../../agent/core/conf/named-node.ts';
 import { findingText } from '../../agent/core/health/finding.ts';
 import { answerText } from '../../agent/core/may-stop/answer-text.ts';
@@ -9,7 +8,7 @@ import { mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts'
 import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterMember } from '../host/api.ts';
 import type { Client } from './back-end.ts';
-import { repeated, withLoginOptions, type LoginOptions } from './options.ts';
+import type { LoginOptions } from './options.ts';
 import { EXIT, print, printJson } from './output.ts';
 import { Session } from './session.ts';
 
@@ -25,25 +24,13 @@ const EXIT_CODES = { yes: EXIT.ok, 'yes-but': EXIT.warning, no: EXIT.critical } 
 const NEEDS_ROOT =
   'The votes allow it, but a monitoring key cannot ask whether the workloads can move, or whether a backup or a storage needs the node. Log in as root for that.';
 
-export function addMayStopCommand(program: Command): void {
-  const command = program
-    .command('may-stop')
-    .description('check whether nodes can be shut down or rebooted together, and show what would stop; changes nothing')
-    .argument('<node...>', 'a target that is a node; with --target, the name of a node')
-    .option('--target <target>', 'reach the cluster through this target (repeatable)', repeated)
-    .addOption(new Option('--reboot', 'answer only for a reboot').conflicts('powerOff'))
-    .option('--power-off', 'answer only for a power-off')
-    .option('--json', 'print JSON');
-  withLoginOptions(command, '0 yes, 1 yes with warnings, 2 no, 3 unknown.').action(
-    (nodes: readonly string[], options: MayStopOptions) =>
-      answer(nodes, options).catch((error: unknown) => {
-        const headline = `Unknown: ${messageOf(error)}`;
-        if (options.json === true) printJson({ answer: 'unknown', headline, findings: [] });
-        else print(`${headline}\n`);
-        process.exitCode = EXIT.unknown;
-      }),
-  );
-}
+export const checkMayStop = (nodes: readonly string[], options: MayStopOptions): Promise<void> =>
+  answer(nodes, options).catch((error: unknown) => {
+    const headline = `Unknown: ${messageOf(error)}`;
+    if (options.json === true) printJson({ answer: 'unknown', headline, findings: [] });
+    else print(`${headline}\n`);
+    process.exitCode = EXIT.unknown;
+  });
 
 async function answer(wanted: readonly string[], options: MayStopOptions): Promise<void> {
   const session = new Session(options.target ?? wanted, options);

@@ -1,10 +1,9 @@
 /** `ringmaster monitoring-key`: adds, lists and revokes SSH keys that can only read a capture. */
-import type { Command } from 'commander';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import type { NodeFailure } from '../host/api.ts';
 import { requirePublicKey } from '../host/monitoring-key/monitoring-keys.ts';
 import { formatAddScript } from '../host/monitoring-key/scripts.ts';
-import { withLoginOptions, type LoginOptions } from './options.ts';
+import type { LoginOptions } from './options.ts';
 import { EXIT, print, printJson, progress } from './output.ts';
 import { readInput } from './read-input.ts';
 import { Session } from './session.ts';
@@ -14,43 +13,13 @@ interface KeyOptions extends LoginOptions {
   readonly json?: boolean;
 }
 
-const KEY_FILE = 'the public key, a file that ends in .pub (- is stdin)';
-const EXIT_CODES = '0 done on all nodes, 1 not on all, 2 refused, 3 unknown.';
-
 const CHANGES = {
-  add: { call: 'addMonitoringKey', description: 'allow a key to read a capture of each node', done: 'added' },
-  revoke: { call: 'revokeMonitoringKey', description: 'remove a key from each node', done: 'revoked' },
+  add: { call: 'addMonitoringKey', done: 'added' },
+  revoke: { call: 'revokeMonitoringKey', done: 'revoked' },
 } as const;
 
-export function addMonitoringKeyCommand(program: Command): void {
-  const parent = program
-    .command('monitoring-key')
-    .description('manage SSH keys that can only read the state of a cluster')
-    .addHelpText('after', `\nExit codes: ${EXIT_CODES}`);
-  for (const [name, change] of Object.entries(CHANGES)) {
-    const command = parent
-      .command(name)
-      .description(change.description)
-      .argument('<key>', KEY_FILE)
-      .argument('<target...>', 'the cluster')
-      .option('--yes', 'make the change; without it, only the nodes are printed')
-      .option('--json', 'print JSON');
-    withLoginOptions(command, EXIT_CODES).action((file: string, targets: readonly string[], options: KeyOptions) =>
-      changeKey(change, file, targets, options),
-    );
-  }
-  const list = parent
-    .command('list')
-    .description('print the keys, and the nodes that have them')
-    .argument('<target...>', 'the cluster')
-    .option('--json', 'print JSON');
-  withLoginOptions(list, EXIT_CODES).action(listKeys);
-  parent
-    .command('script')
-    .description('print the script that adds a key on one node, for Ansible')
-    .argument('<key>', KEY_FILE)
-    .action(async (file: string) => void process.stdout.write(formatAddScript(await readKey(file))));
-}
+export const printKeyScript = async (file: string): Promise<void> =>
+  void process.stdout.write(formatAddScript(await readKey(file)));
 
 const readKey = async (file: string) => requirePublicKey(new TextDecoder().decode(await readInput(file, 2 ** 20)));
 
@@ -66,12 +35,13 @@ function refuse(reason: string): void {
   process.exitCode = EXIT.critical;
 }
 
-async function changeKey(
-  { call, done }: (typeof CHANGES)[keyof typeof CHANGES],
+export async function changeKey(
+  change: keyof typeof CHANGES,
   file: string,
   targets: readonly string[],
   options: KeyOptions,
 ): Promise<void> {
+  const { call, done } = CHANGES[change];
   const key = await readKey(file);
   const session = new Session(targets, options, 'change');
   try {
@@ -92,7 +62,7 @@ async function changeKey(
   }
 }
 
-async function listKeys(targets: readonly string[], options: KeyOptions): Promise<void> {
+export async function listKeys(targets: readonly string[], options: KeyOptions): Promise<void> {
   const session = new Session(targets, options);
   try {
     await session.connect();

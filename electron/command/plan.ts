@@ -1,5 +1,4 @@
 /** `ringmaster plan`: reviews a corosync.conf against the live cluster. `apply` begins in the same way. */
-import type { Command } from 'commander';
 import { formatPlan } from '../../agent/core/changes/edit-conf/plan-text.ts';
 import { unifiedDiff } from '../../agent/core/conf/change-report/unified-diff.ts';
 import { model, parse, removeKey } from '../../agent/core/conf/index.ts';
@@ -9,7 +8,7 @@ import { refuseQuorumLoss } from '../../agent/core/probe/changed-paths.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { ClusterView, ConfPlan, OpenedConf } from '../host/api.ts';
 import type { Client } from './back-end.ts';
-import { repeated, withLoginOptions, type LoginOptions } from './options.ts';
+import type { LoginOptions } from './options.ts';
 import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
 import { EXIT, print, progress } from './output.ts';
 import { readInput } from './read-input.ts';
@@ -38,22 +37,7 @@ export interface Review extends Outcome {
 
 const MAX_FILE_BYTES = 1024 * 1024;
 
-export const withFileOptions = (command: Command): Command =>
-  command
-    .argument('<file>', 'the corosync.conf that the cluster is to have (- is stdin)')
-    .option(
-      '--target <target>',
-      "the cluster (repeatable; default: the saved one of the file's cluster_name)",
-      repeated,
-    )
-    .option('--json', 'print JSON');
-
-export function addPlanCommand(program: Command): void {
-  const command = program.command('plan').description('review a corosync.conf against the cluster; changes nothing');
-  withLoginOptions(withFileOptions(command), '0 possible or nothing to change, 2 refused, 3 unknown.').action(
-    (file: string, options: PlanOptions) => runWithPlan(file, options, null),
-  );
-}
+export const planFile = (file: string, options: PlanOptions): Promise<void> => runWithPlan(file, options, null);
 
 type Apply = (session: Session, cluster: ClusterView, plan: ConfPlan) => Promise<Outcome>;
 

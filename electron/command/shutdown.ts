@@ -1,5 +1,4 @@
 /** `ringmaster shutdown` and `ringmaster start`: the whole cluster. The nodes do the work, and the commands follow it. */
-import type { Command } from 'commander';
 import { formatInstruction, type Instruction } from '../../agent/core/health/presenter/remedy-lines.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { until } from '../../agent/os/wait.ts';
@@ -7,7 +6,7 @@ import { withoutFullStop } from '../../agent/core/typography.ts';
 import type { ConnectionState, ProcedurePlan, ShutdownView } from '../host/api.ts';
 import { followOperation } from './follow-operation.ts';
 import { adviseOnLogins, whyNotRead } from './logins.ts';
-import { formatCommand, secondsFrom, withLoginOptions, type LoginOptions } from './options.ts';
+import { formatCommand, type LoginOptions } from './options.ts';
 import { printEnding, refuse, toUnknown, type Ending } from './outcome.ts';
 import { EXIT, print, progress, tellOnce } from './output.ts';
 import { Session } from './session.ts';
@@ -40,36 +39,11 @@ type Answer = ShutdownView['answers'][number];
 
 type Outcome = Ending<keyof typeof EXIT_CODES>;
 
-export function addShutdownCommands(program: Command): void {
-  const shutdown = program
-    .command('shutdown')
-    .description('shut down all guests and resources, and power off all nodes')
-    .argument('<target...>', 'the cluster')
-    .option('--yes', 'shut it down; without it, only the plan is printed')
-    .option(
-      '--kill-after <seconds>',
-      'power off a guest that takes longer (default: keep waiting)',
-      secondsFrom(10, 7200),
-    )
-    .option('--json', 'print JSON');
-  withLoginOptions(shutdown, '0 all nodes have powered off, 1 undone, 2 refused, 3 unknown.').action(
-    (targets: readonly string[], options: Options) => run(targets, options, (session) => shutDown(session, options)),
-  );
-  const start = program
-    .command('start')
-    .description('wake a cluster that was shut down from this computer, and wait until it has started')
-    .argument('<cluster>', 'the name of the cluster')
-    .option('--skip-missing', 'start as soon as there is quorum; HA fences the missing nodes')
-    .option(
-      '--confirm-off <nodes>',
-      'confirm that these nodes (separated by commas) are powered off, and start without their votes',
-      (text, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map((node) => node.trim())],
-    )
-    .option('--json', 'print JSON');
-  withLoginOptions(start, '0 everything runs again, 1 started with failures, 2 refused, 3 unknown.').action(
-    (name: string, options: Options) => run([], options, (session) => startCluster(session, name, options)),
-  );
-}
+export const runShutdown = (targets: readonly string[], options: Options): Promise<void> =>
+  run(targets, options, (session) => shutDown(session, options));
+
+export const runStart = (name: string, options: Options): Promise<void> =>
+  run([], options, (session) => startCluster(session, name, options));
 
 async function run(
   targets: readonly string[],

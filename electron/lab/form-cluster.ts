@@ -1,4 +1,5 @@
 /** Forms the cluster of a lab: installs the agent on all nodes over SSH, creates the cluster, and joins the others. */
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../agent/core/result.ts';
 import { allowanceMs } from '../../agent/core/engine/allowance.ts';
@@ -12,8 +13,8 @@ import type { LabNode, LabStatus } from './lab.ts';
 
 const CLUSTER_NAME = 'lab';
 
-/** Parallel uploads: unpacking a runtime keeps a core busy. */
-const UPLOADS_AT_ONCE = 2;
+/** An installation waits for SSH and for its services about as long as it computes. */
+const UPLOADS_AT_ONCE = 2 * availableParallelism();
 /** A small lab grows as most clusters do. In a larger one, hosts that join together share one new ring. */
 const ONE_BY_ONE = 5;
 /** Each group fills the cluster up to a multiple of this. From an even number of votes, two hosts get their votes at a time. */

@@ -17,7 +17,9 @@ export type Builds = readonly CorosyncBuild[];
 /** Compares the leading numbers. The version of a package may have an epoch and a suffix. */
 export function isAtLeast(version: string, least: string): boolean {
   const numbers = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(version)?.[1] ?? '0';
-  return numbers.localeCompare(least, 'en', { numeric: true }) >= 0;
+  // This runs at the start of every command, where the first use of Intl would take 10 ms.
+  const pad = (dotted: string): string => dotted.replaceAll(/\d+/g, (digits) => digits.padStart(20, '0'));
+  return pad(numbers) >= pad(least);
 }
 
 /** `output`: a text with the line "Built-in features" of `corosync -v`. Without that line, the default build of the version is assumed. */

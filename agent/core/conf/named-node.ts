@@ -39,7 +39,7 @@ const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]
 
 /** "pve1, pve2 and pve3" */
 export const listed = (names: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
-  // American English would put a comma before the conjunction.
-  new Intl.ListFormat('en-GB', { type: conjunction === 'and' ? 'conjunction' : 'disjunction' }).format(names);
+  // The first use of Intl takes 10 ms, and most commands would have no other.
+  names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} ${conjunction} ${names.at(-1)}`;
 
 export const listNames = (nodes: readonly { readonly name: string }[]): string => listed(nodes.map(({ name }) => name));

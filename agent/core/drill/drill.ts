@@ -156,9 +156,3 @@ export const listAffected = ({ forecast, unprotected }: DrillPlan): string[] => 
   ...forecast.interrupted.map(({ name }) => name),
   ...unprotected.guests,
 ];
-
-/** Reads `ADDRESS:PORT`. An IPv6 address may be in brackets. */
-export function parseService(text: string): DrillRequest['watch'] {
-  const [, address, port] = /^\[?([\w.:-]+?)\]?:(\d{1,5})$/.exec(text.trim()) ?? [];
-  return address === undefined ? null : { address, port: Number(port) };
-}

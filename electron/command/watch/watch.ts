@@ -1,10 +1,9 @@
 /** `ringmaster watch`: stays connected, and notifies when the status of a cluster changes. It changes nothing. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from 'commander';
 import { messageOf } from '../../../agent/core/result.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
-import { repeated, secondsFrom, withLoginOptions, type LoginOptions } from '../options.ts';
+import type { LoginOptions } from '../options.ts';
 import { print, progress } from '../output.ts';
 import { buildReport, summarize, type Report } from '../report.ts';
 import { Session } from '../session.ts';
@@ -28,23 +27,9 @@ const SEARCH_MS = 60_000;
 /** The back end leaves a refused login to the user. fail2ban bans an address after five failures in ten minutes. */
 const LOGIN_AGAIN_MS = 10 * 60_000;
 
-export function addWatchCommand(program: Command): void {
-  const command = program
-    .command('watch')
-    .description('stay connected, and notify when the status changes or the cluster is lost; changes nothing')
-    .argument('<target...>', 'a host or a saved cluster')
-    .option('--webhook <url>', 'post each notification as JSON to this URL (repeatable)', repeated)
-    .option('--webhook-file <file>', 'the same for a secret URL, which this file has (repeatable)', repeated)
-    .option('--exec <command>', 'run this shell command, with the JSON on its standard input (repeatable)', repeated)
-    .option('--alert-after <seconds>', 'notify of trouble that has lasted this long', secondsFrom(1, 3600), 15)
-    .option('--recover-after <seconds>', 'notify of its end after this time without it', secondsFrom(1, 3600), 60)
-    .option('--json', 'print each notification as one line of JSON');
-  withLoginOptions(command, '0 stopped by a signal, 3 bad usage.').action(watch);
-}
-
 const describe = (report: Report): string => visibleLine(`${report.state.toUpperCase()} - ${summarize(report)}`);
 
-async function watch(targets: readonly string[], options: WatchOptions): Promise<void> {
+export async function watch(targets: readonly string[], options: WatchOptions): Promise<void> {
   const { exec = [], webhook = [], webhookFile = [] } = options;
   const receivers = [...webhook.map(openWebhook), ...webhookFile.map(openWebhookFile), ...exec.map(openCommand)];
   const session = new Session([...new Set(targets)], options, 'watch');

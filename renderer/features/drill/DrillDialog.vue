@@ -1,7 +1,8 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
 import { listed } from '../../../agent/core/conf/named-node.ts';
-import { describeFault, listAffected, NOT_MEASURED, parseService, victimOf } from '../../../agent/core/drill/drill.ts';
+import { describeFault, listAffected, NOT_MEASURED, victimOf } from '../../../agent/core/drill/drill.ts';
+import { parseService } from '../../../agent/core/drill/service.ts';
 import type { DrillPlan, DrillRequest, Fault } from '../../../agent/core/drill/drill.ts';
 import { backend } from '../../shared/connection/backend.ts';
 import { useCall } from '../../shared/connection/call.ts';

@@ -13,9 +13,9 @@ describe("the cache of the agent's code", () => {
 
   /** Returns the result of the bundle, and whether V8 has used the cache. */
   function run(isComplete = false, cacheFolder = folder): [unknown, boolean] {
-    const { save, script } = compileBundle(bundle(), cacheFolder, isComplete);
+    const { save, script } = compileBundle(bundle(), cacheFolder);
     const result = (script.runInThisContext() as () => unknown)();
-    save();
+    save(isComplete);
     return [result, script.cachedDataRejected === false];
   }
 

@@ -9,7 +9,7 @@ import {
   givenLinks,
   linksInNetworks,
 } from '../../../agent/cli/members/pvecm-links.ts';
-import { longOption } from '../../../agent/cli/pvecm.ts';
+import { longOption } from '../../../agent/cli/run-pvecm.ts';
 import { isMemberAsWanted } from '../../../agent/changes/join/already-member.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { memoryNode, stepWatcher } from './memory-node.ts';

@@ -10,7 +10,7 @@ import {
   formatReadOnly,
   formatStatus,
 } from '../../../agent/cli/pvecm-output.ts';
-import { longOption } from '../../../agent/cli/pvecm.ts';
+import { longOption } from '../../../agent/cli/run-pvecm.ts';
 import { parseTicket } from '../../../agent/cli/members/pvecm-add.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';

@@ -65,7 +65,7 @@ function faultsOf(words: readonly string[], programs: readonly Command[], owners
   const { command, rest } = found;
   // Without a subcommand it opens the window, whose options Commander does not read.
   if (command.name() === 'ringmaster') return [];
-  // agent/cli/run-command.ts answers this for every program.
+  // agent/cli/dispatch.ts answers this for every program.
   if (command.parent === null && rest.join() === '--version') return [];
   const isUnknown = command.commands.length > 0 && /^[a-z]/.test(rest[0] ?? '');
   return isUnknown ? ['no such command'] : faultsOfOptions(command, rest);
