@@ -16,7 +16,7 @@ import type { Work } from './fs-work.ts';
 
 const PROGRAMS = ['fs-work', 'cpg-work', 'etcd-work'] as const;
 type Program = (typeof PROGRAMS)[number];
-const RUNTIME = '$(ls -d /var/lib/ringmaster/runtimes/* | head -n 1)';
+export const RUNTIME = '$(ls -d /var/lib/ringmaster/runtimes/* | head -n 1)';
 
 /** The name ends with the bench's process and a random part. */
 const NAME = 'ringmaster-bench-';

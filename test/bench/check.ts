@@ -57,7 +57,7 @@ export async function benchCheck(args: readonly string[]): Promise<void> {
   if (!/^[1-9]\d?$/.test(values.rounds)) throw new Error('--rounds takes a number from 1 to 99');
   const why = whyNoHosts();
   if (why !== false) throw new Error(why);
-  console.log('The target is at most three times the time of ssh.');
+  console.log('The target is at most 1.5 times the time of ssh, node by node.');
   for (const [name, open] of chosen) {
     const cluster = await open();
     await compare(name, cluster, Number(values.rounds)).finally(() => cluster.down());

@@ -1,12 +1,15 @@
 /**
- * `npm run bench -- first-picture`: seconds from `npm start` to a painted page with content, in a fresh clone of the last commit
+ * `npm run bench -- first-picture`: seconds from `npm start` to a painted page with content and to a ready lab, in a fresh clone of the last commit
  * with installed packages: nothing is built or compiled yet. Then once more, and without a lab.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../../agent/os/wait.ts';
 import { openPage, project } from '../e2e/app.ts';
+
+const READY_MS = 600_000;
 
 const RUNS: readonly (readonly [name: string, ...options: string[]])[] = [
   ['a fresh clone', '--lab'],
@@ -35,9 +38,11 @@ export async function benchFirstPicture(): Promise<void> {
       const ended = new Promise((resolve) => start.once('exit', resolve));
       try {
         let printed = '';
+        let ready = '';
         const address = await new Promise<string>((resolve, reject) => {
           start.stdout.setEncoding('utf8').on('data', (text: string) => {
             printed += text;
+            if (ready === '' && printed.includes('The lab is ready.')) ready = seconds();
             const found = /http:\/\/127\.0\.0\.1:\d+\/\?token=\S+/.exec(printed)?.[0];
             if (found !== undefined) resolve(found);
           });
@@ -47,8 +52,12 @@ export async function benchFirstPicture(): Promise<void> {
         await view.page.goto(address);
         await view.page.locator('main h2, main [data-testid="ring"]').first().waitFor();
         await view.page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))');
-        const lab = printed.includes('without a lab') ? 'no lab' : 'lab';
-        console.log(`  ${name.padEnd(22)} address ${served}   picture ${seconds()}   ${lab}`);
+        const painted = seconds();
+        const hasLab = !printed.includes('without a lab');
+        if (hasLab && !(await until(() => ready !== '' || start.exitCode !== null, READY_MS, 100)))
+          throw new Error(`the lab is not ready:\n${printed}`);
+        const lab = hasLab ? `lab ready ${ready || 'never'}` : 'no lab';
+        console.log(`  ${name.padEnd(22)} address ${served}   picture ${painted}   ${lab}`);
       } finally {
         if (start.pid !== undefined && start.exitCode === null) process.kill(-start.pid, 'SIGINT');
         await ended;

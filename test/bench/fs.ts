@@ -128,10 +128,11 @@ class FileBench {
     await this.#beside('overwrite 200 B, just started', overwrite, ON_DISK, 1, 0);
     await this.#warmUp();
     await this.#beside('create exclusively, 200 B', { ...overwrite, kind: 'create' }, ON_DISK);
-    await this.#beside('overwrite 200 B', overwrite, ON_DISK);
+    const overwrites = await this.#beside('overwrite 200 B', overwrite, ON_DISK);
     await this.#processorTime(overwrite);
     await this.#longestWait(overwrite);
-    await this.#beside('append 200 B', { ...overwrite, kind: 'append' }, ON_DISK);
+    const appends = await this.#beside('append 200 B', { ...overwrite, kind: 'append' }, ON_DISK);
+    console.log(`    ${(appends / overwrites).toFixed(2)} times the overwrites, while the file grows to 800 KB.`);
     await this.#beside('take and release a lock', { ...overwrite, kind: 'lock' }, ON_DISK);
   }
 
@@ -298,7 +299,7 @@ class FileBench {
 
   /**
    * Measures the same work in the tree, in etcd where it has such an operation, and in `local`, a folder on the node's disk or in its
-   * memory. Rates are shown times `times`.
+   * memory. Rates are shown times `times`. Resolves to the rate in the tree.
    */
   async #beside(
     what: string,
@@ -306,7 +307,7 @@ class FileBench {
     local: string,
     times = 1,
     warmMs = this.#plan.warmMs,
-  ): Promise<void> {
+  ): Promise<number> {
     const [node = ''] = this.#lab.names;
     const { forMs, quick } = this.#plan;
     const { kind, size } = work;
@@ -333,6 +334,7 @@ class FileBench {
       say(disk.perSecond),
       (middle('perSecond') / disk.perSecond).toFixed(2),
     );
+    return middle('perSecond');
   }
 
   #row(what: string, ...cells: readonly string[]): void {

@@ -3,6 +3,7 @@ import { benchAddress } from './address.ts';
 import { benchApply } from './apply.ts';
 import { benchAssessment } from './assessment.ts';
 import { benchCheck } from './check.ts';
+import { benchCommands } from './commands.ts';
 import { benchDrag } from './drag.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
@@ -27,6 +28,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   apply: benchApply,
   assessment: benchAssessment,
   check: benchCheck,
+  commands: benchCommands,
   drag: benchDrag,
   editor: benchEditor,
   engines: benchEngines,
