@@ -67,6 +67,11 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
     return waitForEnd();
   }
 
+  /** Lets a test run without those before it. */
+  async function ensureFencing(): Promise<void> {
+    if (!(await readCib()).includes('fence-hp1')) assert.equal((await setUp(bmcs.request)).error, null);
+  }
+
   async function waitForView(what: string, isThere: (cluster: ClusterView) => boolean): Promise<void> {
     const hasCome = await until(() => find() !== undefined && isThere(view()), 180_000, 300);
     assert.ok(hasCome, `${what}: ${JSON.stringify(find()?.findings.map(({ message }) => message))}`);
@@ -138,30 +143,9 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
     await waitForView('no finding', ({ findings }) => !findings.some(({ fault = '' }) => /fenc/.test(fault)));
   });
 
-  test('a drill isolates only the node that the delay does not favor, and its controller resets it', async () => {
-    const requestFor = (node: string) => ({ fault: { kind: 'isolate', node } as const, guests: null, watch: null });
-    const planFor = (node: string) => app.api.planDrill(view().id, requestFor(node));
-    // The checks need a moment after the change.
-    let plan = await planFor('hp2');
-    await until(
-      async () => plan.refusals.length === 0 || (plan = await planFor('hp2')).refusals.length === 0,
-      75_000,
-      3000,
-    );
-    assert.deepEqual(plan.refusals, []);
-    assert.match(plan.warnings.join(), /gives hp1 a lead of 15 s/);
-    assert.match((await planFor('hp1')).refusals.join(), /Isolate hp2 instead/);
-    const workloads = (view().workloads ?? []).map(({ id }) => id);
-    await app.api.startDrill(view().id, requestFor('hp2'), { clusterName: 'web', workloads });
-    assert.ok(await until(() => Boolean(find()?.drill?.last.outcome), 420_000, 500));
-    const { outcome } = view().drill?.last ?? assert.fail();
-    assert.equal(outcome?.kind, 'passed', JSON.stringify(view().drill?.last));
-    assert.deepEqual(bmcs.fenced, ['hp2']);
-  });
-
   test('no password is in an argument list, or in anything that the app stores or exports', async () => {
+    await ensureFencing();
     const { id } = view();
-    const drills = await app.api.drills(id);
     const files = readdirSync(settings, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
     const ofNodes = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((host) => host.runOnConsole(script)));
@@ -177,13 +161,35 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
       commands: await app.api.exportCommandLog({}),
       capture: await app.api.saveCapture(id),
       bundle: gunzipSync(Buffer.concat(await Promise.all(pieces))).toString(),
-      drills: await Promise.all(drills.map((drill) => app.api.drillReport(id, drill.id, 'html'))),
     };
     assert.match(texts.arguments.join(), /cibadmin --modify --allow-create --scope configuration --xml-pipe/);
     assert.match(JSON.stringify(texts.commands), /fence_ipmilan[^]*--xml-pipe/);
     assert.match(await readCib(), new RegExp(SECRET));
     console.log(await ofNodes(`grep -rl ${SECRET} /var/log /var/lib /tmp /run /root 2> /dev/null; true`));
     for (const [name, text] of Object.entries(texts)) assert.ok(!JSON.stringify(text).includes(SECRET), name);
+  });
+
+  test('a drill isolates only the node that the delay does not favor, and its controller resets it', async () => {
+    await ensureFencing();
+    const requestFor = (node: string) => ({ fault: { kind: 'isolate', node } as const, guests: null, watch: null });
+    const planFor = (node: string) => app.api.planDrill(view().id, requestFor(node));
+    // The checks need a moment after the change.
+    let plan = await planFor('hp2');
+    await until(
+      async () => plan.refusals.length === 0 || (plan = await planFor('hp2')).refusals.length === 0,
+      75_000,
+      3000,
+    );
+    assert.deepEqual(plan.refusals, []);
+    assert.match(plan.warnings.join(), /gives hp1 a lead of 15 s/);
+    assert.match((await planFor('hp1')).refusals.join(), /Isolate hp2 instead/);
+    const workloads = (view().workloads ?? []).map(({ id }) => id);
+    await app.api.startDrill(view().id, requestFor('hp2'), { clusterName: 'web', workloads });
+    assert.ok(await until(() => Boolean(find()?.drill?.last.outcome), 420_000, 500));
+    const { id, outcome } = view().drill?.last ?? assert.fail();
+    assert.equal(outcome?.kind, 'passed', JSON.stringify(view().drill?.last));
+    assert.deepEqual(bmcs.fenced, ['hp2']);
+    assert.ok(!(await app.api.drillReport(view().id, id, 'html')).includes(SECRET));
   });
 
   test('a device of another tool is kept, and must work before fencing is enabled', async () => {
