@@ -97,11 +97,11 @@ export function findDisturbances(
   before: readonly NodeState[],
   hasSpare: boolean | null,
 ): string[] {
-  const own = before.map((_, index) => index + 1).join(' ');
-  const members = [...(hasSpare === true ? [] : [own]), ...(hasSpare === false ? [] : [`${own} ${before.length + 1}`])];
+  const own = before[0]?.facts['members'] ?? '';
+  const size = own.split(' ').length;
+  const members = [...(hasSpare === true ? [] : [own]), ...(hasSpare === false ? [] : [`${own} ${size + 1}`])];
   // two_node implies wait_for_all.
-  const followsSize = (fact: string): boolean =>
-    COUNTS_NODES.test(fact) || (before.length === 2 && fact === 'wait_for_all');
+  const followsSize = (fact: string): boolean => COUNTS_NODES.test(fact) || (size === 2 && fact === 'wait_for_all');
   const facts = nodes.flatMap((node, index) => {
     const unchanged = Object.entries(before[index]?.facts ?? {}).filter(([fact]) => !followsSize(fact));
     const seen = node.facts['members'] ?? '';
