@@ -100,6 +100,9 @@ const obstacles = computed(() =>
   (plan.value?.procedure?.checks ?? []).filter(({ id, state }) => state === 'fail' && id !== 'qdevice-no-answer'),
 );
 
+/** The first check begins when a field loses the focus. A new line would then move the button away from under the click. */
+const isCheckShown = computed(() => server.value !== null && (hostId.value !== WITHOUT_SSH || answer.value !== ''));
+
 const returns = ref(0);
 
 watch(
@@ -167,7 +170,7 @@ async function add(): Promise<void> {
       </p>
       <ServerExchange v-if="hostId === WITHOUT_SSH" v-model="answer" :cluster-id="clusterId" />
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-      <template v-else-if="plan === null"><Loading v-if="server !== null" text="Checking the cluster" /></template>
+      <template v-else-if="plan === null"><Loading v-if="isCheckShown" text="Checking the cluster" /></template>
       <template v-else-if="plan.needsAnswer"><CheckList v-if="obstacles.length > 0" :checks="obstacles" /></template>
       <ProcedureView
         v-else-if="plan.procedure !== undefined"
