@@ -22,6 +22,9 @@ const MEMBERSHIP_MS = 60_000;
 /** Pacemaker first waits 20 s for a DC (dc-deadtime). */
 const ONLINE_MS = 180_000;
 
+/** With `pcs cluster setup --enable`, a reboot could start the file of pcs instead of the drawn one. */
+const ENABLE = { id: 'enable', title: 'Start the cluster at boot', command: 'systemctl enable corosync pacemaker' };
+
 /** pcs refuses a host with the example cluster of Debian's packages. `--force` would destroy any other cluster too. */
 function listClearSteps({ enabled, host, name, node, running }: FoundingHost): HostStep[] {
   const start = `systemctl start ${running.join(' ')}`;
@@ -64,7 +67,7 @@ function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly
     commandStep(leader.host, {
       id: 'setup',
       title: 'Create the cluster and its keys',
-      command: `pcs cluster setup ${quoteAll([clusterName, ...listing, ...(startsAtBoot ? ['--enable'] : [])])}`,
+      command: `pcs cluster setup ${quoteAll([clusterName, ...listing])} --request-timeout=180`,
       timeoutMs: PCS_MS,
     }),
     // The options of pcs cannot express node IDs, votes or logging.
@@ -75,6 +78,7 @@ function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly
       script: `restore_corosync_conf >/dev/null && check_file ${CONF_FILE}`,
       input: () => (text.endsWith('\n') ? text : `${text}\n`),
     }),
+    ...(startsAtBoot ? [commandOnEach(hosts, ENABLE)] : []),
     withAdvice(
       commandOnEach(hosts, { id: 'start-corosync', title: 'Start Corosync', command: 'systemctl start corosync' }),
       'See "journalctl -u corosync" there.',
