@@ -165,7 +165,6 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
     assert.match(texts.arguments.join(), /cibadmin --modify --allow-create --scope configuration --xml-pipe/);
     assert.match(JSON.stringify(texts.commands), /fence_ipmilan[^]*--xml-pipe/);
     assert.match(await readCib(), new RegExp(SECRET));
-    console.log(await ofNodes(`grep -rl ${SECRET} /var/log /var/lib /tmp /run /root 2> /dev/null; true`));
     for (const [name, text] of Object.entries(texts)) assert.ok(!JSON.stringify(text).includes(SECRET), name);
   });
 
