@@ -33,7 +33,9 @@ export async function checkCluster(
 ): Promise<ClusterCheckup> {
   const measured = measuresAll ? measureAll(fleet, clusterId, isFresh) : Promise.resolve();
   // The agent's report or the first reading is enough to choose the questions, which run beside the other measurements.
-  const isReported = ({ hostId }: ClusterMember): boolean => hostId === null || fleet.host(hostId).answers;
+  // On Proxmox VE they wait: on a busy node, one of both would take the reads of the other for a hang of /etc/pve.
+  const isReady = (host: RemoteHost): boolean => host.reachable || (host.adoptedLive && !host.filesOverSsh);
+  const isReported = ({ hostId }: ClusterMember): boolean => hostId === null || isReady(fleet.host(hostId));
   if (!isFresh || !fleet.cluster(clusterId).members.every(isReported)) await measured;
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
