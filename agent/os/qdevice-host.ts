@@ -35,12 +35,13 @@ const DATABASE = '/etc/corosync/qnetd/nssdb';
 const CREATE_CA = `if corosync-qnetd-certutil -i; then chgrp -R coroqnetd ${DATABASE}; systemctl try-restart corosync-qnetd; fi >/dev/null 2>&1`;
 
 /** Prints the cluster's certificate and the CA, for qdevice-answer.ts. `print` prints the request. */
+// shellcheck allow SC2064: Single quotes would have to be escaped in the line that the administrator reads.
 const formatSigning = (clusterName: string, print: string): string =>
   [
     `${CREATE_CA}; request=$(mktemp)`,
     'trap "rm -f $request" EXIT',
-    `${print} | base64 -d > $request`,
-    `corosync-qnetd-certutil -s -c $request -n ${quote(clusterName)}`,
+    `${print} | base64 -d > "$request"`,
+    `corosync-qnetd-certutil -s -c "$request" -n ${quote(clusterName)}`,
     'echo -----BEGIN CERTIFICATE-----',
     `base64 ${quote(`${DATABASE}/cluster-${clusterName}.crt`)}`,
     'echo -----END CERTIFICATE-----',
@@ -51,7 +52,7 @@ const formatSigning = (clusterName: string, print: string): string =>
 export const formatServerCommand = (engine: EngineKind, clusterName: string, request: string): string =>
   quoteAll(
     engine === 'corosync'
-      ? ['sh', '-c', formatSigning(clusterName, `echo ${request}`)]
+      ? ['sh', '-c', formatSigning(clusterName, `echo ${quote(request)}`)]
       : ['/var/lib/ringmaster/current/ringmaster-agent', 'witness', 'enroll', clusterName, request],
   );
 

@@ -145,6 +145,7 @@ async function measureDelay(
   script: string,
   state: string,
 ): Promise<number> {
+  assert.ok(last);
   const hasChanged = (): boolean =>
     app.snapshot().clusters[0]?.members.find(({ name }) => name === last.name)?.state === state;
   const changing = run(last, script);

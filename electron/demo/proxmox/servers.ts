@@ -3,7 +3,7 @@ import { newConf, setConfigVersion, setValue } from '../../../agent/core/conf/in
 import type { TrialMeta } from '../../../agent/core/health/observation/trial-state.ts';
 import { LINKS, MACHINES } from '../plan.ts';
 
-export const CLUSTER_NAME = 'pve-demo';
+const CLUSTER_NAME = 'pve-demo';
 export const SHARED_STORAGE = 'ceph-vm';
 
 /** The state of a rollback timer. Times are in milliseconds since 1970. */

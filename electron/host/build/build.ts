@@ -7,7 +7,7 @@ import { runReading } from '../command-scope.ts';
 import { findRefusal, NO_ANSWERS, prepareProcedure } from '../drivers/adopted/membership/procedure.ts';
 import type { PreparedProcedure } from '../drivers/adopted/membership/procedure.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
-import type { Design } from '../drivers/creation.ts';
+import type { Design } from '../drivers/creation/design.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { driverOfTarget } from '../drivers/pick-driver.ts';
 import { stillRunning, type Running } from '../operations.ts';

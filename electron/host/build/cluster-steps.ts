@@ -8,7 +8,7 @@ import type { HostStep, StepContext } from '../drivers/adopted/membership/proced
 import { until } from '../drivers/adopted/wait.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
-import type { Creation, Design, DesignedNode } from '../drivers/creation.ts';
+import type { Creation, Design, DesignedNode } from '../drivers/creation/design.ts';
 import type { ClusterDriver, DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';

@@ -6,7 +6,7 @@ import { listed, nameOrId } from '../../../agent/core/conf/named-node.ts';
 import { withoutQDevice } from '../../../agent/core/conf/qdevice-edits.ts';
 import type { BuildRequest, Check } from '../api.ts';
 import { failOn } from '../drivers/adopted/membership/procedure.ts';
-import type { Design, DesignedNode } from '../drivers/creation.ts';
+import type { Design, DesignedNode } from '../drivers/creation/design.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';

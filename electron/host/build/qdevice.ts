@@ -2,7 +2,7 @@
 import { deviceOf } from '../../../agent/core/conf/index.ts';
 import type { ProcedurePlan } from '../api.ts';
 import { failOn } from '../drivers/adopted/membership/procedure.ts';
-import type { Design } from '../drivers/creation.ts';
+import type { Design } from '../drivers/creation/design.ts';
 import type { ClusterDriver, DriverContext } from '../drivers/driver.ts';
 import { notConnected, type RemoteHost } from '../fleet/remote-host.ts';
 

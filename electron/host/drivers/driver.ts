@@ -28,7 +28,7 @@ import type { RollingEdge } from '../rolling/app-led.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
 import type { Terminal } from '../ssh/terminal.ts';
 import type { AdoptedHistory } from '../task-log/adopted-history.ts';
-import type { Creation, Design } from './creation.ts';
+import type { Creation, Design } from './creation/design.ts';
 
 export interface DriverContext {
   readonly fleet: Fleet;

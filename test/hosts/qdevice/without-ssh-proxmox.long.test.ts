@@ -108,7 +108,7 @@ describe('a QDevice without SSH on Proxmox VE', { skip: whyNoHosts() }, () => {
     await on.hosts.cutPower(['hp3']);
     await until('the loss of hp3', WAIT_MS, () => on.quorate(4) && on.hostOf('hp3').connection.kind !== 'connected');
     await on.hosts.waitUntilWritable(PAIR);
-    const { procedure } = await on.app.api.planRemoval(on.cluster.id, nodeIds);
+    const procedure = (await on.app.api.planRemoval(on.cluster.id, nodeIds))?.procedure;
     await on.finish(on.app.api.removeNodes(on.cluster.id, nodeIds, true, agreeTo(procedure)), 'done');
     await server.assertVotes(hostsOf(PAIR));
     await on.assertCluster(PAIR, { hasQDevice: true });

@@ -1,7 +1,7 @@
 /** Plans a new cluster with our agent: one node creates it, and the others join. */
 import { quoteAll } from '../../../../agent/core/shell-word.ts';
 import { author } from '../../author.ts';
-import { toCreateRequest, type Creation, type DesignedNode } from '../creation.ts';
+import { toCreateRequest, type Creation, type DesignedNode } from '../creation/design.ts';
 import type { Features } from '../driver.ts';
 import { agentCheck } from './add-nodes.ts';
 import { awaitService } from './await-service.ts';

@@ -3,7 +3,7 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { proxmoxVersionOf, runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { connectTo } from '../adopted/membership/node-job.ts';
 import { labelChecks } from '../adopted/new-node.ts';
-import type { Creation, Design } from '../creation.ts';
+import type { Creation, Design } from '../creation/design.ts';
 import { failIf } from './checks.ts';
 import { describeHostLosses } from './join-losses.ts';
 import { checkJoiningHost } from './join-rules.ts';

@@ -12,7 +12,7 @@ import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/read-host/observation/questions.ts';
 import { sharedTextOf } from '../../read-host/host-reading.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
-import { toCreateRequest, type Creation } from '../creation.ts';
+import { toCreateRequest, type Creation } from '../creation/design.ts';
 import type { Features } from '../driver.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep } from '../adopted/membership/procedure.ts';

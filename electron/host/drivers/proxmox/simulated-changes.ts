@@ -35,7 +35,7 @@ import { assignNodeIds } from '../adopted/new-node.ts';
 import { checkCluster, renameWith, type PlanRename } from '../adopted/rename.ts';
 import { absentOf, surveyCluster, surveyMembers, whyNotChanged } from '../adopted/survey.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
-import { toCreateRequest } from '../creation.ts';
+import { toCreateRequest } from '../creation/design.ts';
 import type { Features } from '../driver.ts';
 import { failIf, refuse } from './checks.ts';
 import { formatCreateCommand } from './creation-rules.ts';

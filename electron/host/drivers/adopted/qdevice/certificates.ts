@@ -46,6 +46,7 @@ const scriptOnAll = (nodes: readonly TrialHost[], id: string, title: string, scr
 });
 
 /** pvecm deletes the certificates with the QDevice. With this copy the server need not sign again. */
+// shellcheck allow undefined keep_certificates: runQDeviceShell() adds node-scripts/qdevice.sh.
 export const keepCertificatesStep = (nodes: readonly TrialHost[], address: string): HostStep =>
   scriptOnAll(nodes, 'qdevice-keep', 'Keep a copy of the QDevice certificates', `keep_certificates ${quote(address)}`);
 

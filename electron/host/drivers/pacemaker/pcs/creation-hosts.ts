@@ -8,7 +8,7 @@ import { notConnected } from '../../../fleet/remote-host.ts';
 import { planInstallation, type Installation } from '../../adopted/membership/packages.ts';
 import { commandStep, failOn } from '../../adopted/membership/procedure.ts';
 import { TrialHost } from '../../adopted/trial/trial-host.ts';
-import type { DesignedNode } from '../../creation.ts';
+import type { DesignedNode } from '../../creation/design.ts';
 import { listCibs } from '../membership/cib-check.ts';
 import { askStack } from '../membership/member-facts.ts';
 import { collectHost, PCS_PACKAGE } from './collect.ts';

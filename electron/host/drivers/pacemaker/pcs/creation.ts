@@ -5,7 +5,7 @@ import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { BACKUP_DIRECTORY, backupWithUndo } from '../../adopted/membership/backup.ts';
 import { commandStep, failOn, type HostStep } from '../../adopted/membership/procedure.ts';
 import { firstMissing, until } from '../../adopted/wait.ts';
-import type { Design } from '../../creation.ts';
+import type { Design } from '../../creation/design.ts';
 import type { Features } from '../../driver.ts';
 import { queryCib } from '../fence-devices/cib-steps.ts';
 import { planFenceDevices, type PlannedFencing } from '../fence-devices/plan-devices.ts';
@@ -27,7 +27,7 @@ const ENABLE = { id: 'enable', title: 'Start the cluster at boot', command: 'sys
 
 /** pcs refuses a host with the example cluster of Debian's packages. `--force` would destroy any other cluster too. */
 function listClearSteps({ enabled, host, name, node, running }: FoundingHost): HostStep[] {
-  const start = `systemctl start ${running.join(' ')}`;
+  const start = `systemctl start ${quoteAll(running)}`;
   const check: HostStep = {
     id: `free-${name}`,
     title: `Check again that ${name} has no other cluster`,
@@ -67,7 +67,7 @@ function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly
     commandStep(leader.host, {
       id: 'setup',
       title: 'Create the cluster and its keys',
-      command: `pcs cluster setup ${quoteAll([clusterName, ...listing])} --request-timeout=180`,
+      command: `pcs cluster setup ${quoteAll([clusterName, ...listing])}`,
       timeoutMs: PCS_MS,
     }),
     // The options of pcs cannot express node IDs, votes or logging.

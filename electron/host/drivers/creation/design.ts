@@ -1,11 +1,11 @@
 /** The interface between the build of a cluster (electron/host/build) and the driver that creates it. */
-import type { LinkAddress } from '../../../agent/core/changes/join/new-node.ts';
-import { model, parse } from '../../../agent/core/conf/index.ts';
-import type { CreateRequest } from '../../../agent/rpc/api.ts';
-import type { BuildRequest, ProcedurePlan } from '../api.ts';
-import type { RemoteHost } from '../fleet/remote-host.ts';
-import type { Running } from '../operations.ts';
-import type { HostStep } from './adopted/membership/procedure.ts';
+import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import type { CreateRequest } from '../../../../agent/rpc/api.ts';
+import type { BuildRequest, ProcedurePlan } from '../../api.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { Running } from '../../operations.ts';
+import type { HostStep } from '../adopted/membership/procedure.ts';
 
 export interface DesignedNode {
   readonly link: RemoteHost;
