@@ -45,11 +45,13 @@ export class BuildingUser {
 
   async confirmPlan(picture: string): Promise<void> {
     await this.#at('build-review').click();
-    await this.#at('build-confirm').waitFor();
+    const dialog = this.#at('build-dialog');
+    await this.#at('build-confirm').or(dialog.getByRole('alert')).first().waitFor();
+    assert.ok(await this.#at('build-confirm').isVisible(), await dialog.innerText());
     await inAllLooks(this.#view, picture);
     for (const box of await this.#at('plan-confirmation').all()) await box.click();
     await this.#at('build-confirm').click();
-    await this.#at('build-dialog').waitFor({ state: 'detached' });
+    await dialog.waitFor({ state: 'detached' });
   }
 
   /** Runs the drill that the last screen of the build offers. */

@@ -4,6 +4,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { until } from '../../../agent/os/wait.ts';
 import { parseCaptureFiles } from '../../../electron/host/read-host/capture-file.ts';
 import type { User } from '../../run-ringmaster.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
@@ -142,14 +143,21 @@ export function describeMonitoringKey(type: keyof typeof CLUSTERS): void {
       assert.ok(distinct === 1 || distinct === 2, `${distinct} captures were made`);
     });
 
-    test('check gives the same answer as with root when a cluster service is stopped', async () => {
+    test('watch tells of a stopped cluster service, and check then gives the same answer as with root', async (t) => {
       const service = { agent: 'ringmaster-pmxcfs', pcs: 'pacemaker', proxmox: 'pve-ha-lrm pve-ha-crm pve-cluster' }[
         type
       ];
       const [, , third] = cluster.nodes;
       // Root's own key is in /etc/pve, and the comparison needs it.
       await third.run('cat /root/.ssh/authorized_keys >> /root/.ssh/authorized_keys2');
+      const watch = monitor.start('watch', first, '--alert-after', '3', '--json');
+      t.after(() => watch.child.kill());
+      const waitFor = async (stream: 'stderr' | 'stdout', text: string): Promise<void> =>
+        assert.ok(await until(() => watch.output[stream].includes(text), 150_000, 500), JSON.stringify(watch.output));
+      await waitFor('stderr', 'Watching. OK');
       for (const unit of service.split(' ')) await third.run(`systemctl stop ${unit}`);
+      await waitFor('stdout', '"problem"');
+      assert.match(watch.output.stdout, /hp3/);
       assert.notEqual((await assertSameAsRoot()).state, 'ok');
     });
 
