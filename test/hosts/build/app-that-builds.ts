@@ -65,7 +65,15 @@ export class AppThatBuilds extends AppOnCluster {
 
   async assertBuilt(): Promise<void> {
     const { error, steps } = await this.ended(this.lastBuild.id, BUILD_MS);
-    assert.equal(error, null, JSON.stringify(steps.map((step) => ({ ...step, output: step.output.slice(-8) })), null, 1));
+    assert.equal(
+      error,
+      null,
+      JSON.stringify(
+        steps.map((step) => ({ ...step, output: step.output.slice(-8) })),
+        null,
+        1,
+      ),
+    );
   }
 
   async start(hostIds: readonly string[], request: BuildRequest): Promise<string> {

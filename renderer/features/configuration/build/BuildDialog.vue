@@ -81,7 +81,8 @@ const fencing = useFenceDeviceForm(
 const planned = shallowRef<{ hostIds: string[]; request: BuildRequest; plan: ProcedurePlan } | null>(null);
 const { answers, form, isComplete } = usePlanAnswers(() => planned.value?.plan);
 const { busy, error, run } = useCall();
-void run(async () => void (await building.readHosts(document.value)));
+const isReading = ref(true);
+void run(async () => void (await building.readHosts(document.value))).then(() => (isReading.value = false));
 
 async function makePlan(ids: string[], request: BuildRequest): Promise<void> {
   planned.value = { hostIds: ids, request, plan: await backend.planBuild(ids, request) };
@@ -182,7 +183,9 @@ function back(): void {
         <Button @click="emit('close')">Cancel</Button>
         <Button
           variant="primary"
-          :disabled="!fits || nameError !== null || serverError !== null || (asksFencing && fencing.isBusy.value)"
+          :disabled="
+            isReading || !fits || nameError !== null || serverError !== null || (asksFencing && fencing.isBusy.value)
+          "
           :busy="busy"
           data-testid="build-review"
           @click="review()"
