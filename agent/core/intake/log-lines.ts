@@ -7,7 +7,7 @@ const PREFIX = String.raw`(?:.{0,24}\d\d:\d\d:\d\d\S* (?:\[\d+\] )?(?:(?<host>[\
 const SUBSYSTEM = String.raw`(?:(?:crit|error|warning|notice|info) )?\[(?:MAIN|TOTEM|KNET|QUORUM|VOTEQ|SERV|CMAP|CFG|CPG|QB) ?\]`;
 const PROGRAM = String.raw`(?:(?<ofPacemaker>${PACEMAKER})|(?<other>${OTHERS})) ?(?:\[\d+\]:?|:|(?=${SUBSYSTEM}))`;
 const LOG_LINE = new RegExp(
-  String.raw`^${PREFIX}(?:${PROGRAM}|(?=${SUBSYSTEM})|systemd\[1\]: (?=(?<unit>corosync[\w-]*|pacemaker|pve[\w-]*|sbd|watchdog-mux)\.service))(?<message>.+)`,
+  String.raw`^${PREFIX}(?:${PROGRAM}|(?=${SUBSYSTEM})|systemd\[1\]: (?=(?<unit>corosync[\w-]*|pacemaker|pve[\w-]*|sbd|watchdog-mux)\.service))(?<output>.+)`,
 );
 
 export const LOGGED_ERROR =
@@ -26,12 +26,12 @@ export function findLoggedTrouble(lines: readonly string[]): Map<number, Printed
   const told = new Map<string, Set<string>>();
   for (const [index, raw] of lines.entries()) {
     const line = raw.trim().replace(/\s+/g, ' ');
-    const { host, message = '', ofPacemaker, other, unit } = LOG_LINE.exec(line)?.groups ?? {};
-    if (HARMLESS.test(message) || !(LOGGED_ERROR.test(message) || WARNING.test(message))) continue;
+    const { host, output = '', ofPacemaker, other, unit } = LOG_LINE.exec(line)?.groups ?? {};
+    if (HARMLESS.test(output) || !(LOGGED_ERROR.test(output) || WARNING.test(output))) continue;
     const subject = ofPacemaker ? 'pacemaker' : other === 'pmxcfs' ? 'pve-cluster' : (other ?? unit ?? 'corosync');
     const own = told.getOrInsert(`${host} ${subject}`, new Set());
-    if (own.size >= MAX_LINES || own.has(message)) continue;
-    own.add(message);
+    if (own.size >= MAX_LINES || own.has(output)) continue;
+    own.add(output);
     found.set(index, { topic: 'logged', tool: 'Log', line, subject, nodes: host === undefined ? [] : [host] });
   }
   return found;

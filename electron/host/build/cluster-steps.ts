@@ -65,7 +65,8 @@ export class NewCluster {
       run: async (step) => {
         const { join } = requireFeature(this.#driver, 'join', () => this.#design.clusterName);
         await this.#checkGate();
-        const [chosen, nodeIds] = [{ [link.id]: addresses }, { [link.id]: nodeId }];
+        const chosen = { [link.id]: addresses };
+        const nodeIds = { [link.id]: nodeId };
         const operation = await join(this.#context, this.id, [link.id], undefined, chosen, nodeIds);
         await this.#awaitSteps(operation, step);
         this.#context.operations.dismiss(operation);

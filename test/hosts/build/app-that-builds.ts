@@ -101,7 +101,8 @@ export class AppThatBuilds extends AppOnCluster {
         this.lastBuild.steps.find(({ id, state }) => state === 'done' && pattern.test(id) && !killed.has(id));
       assert.ok(await poll(() => this.lastBuild.state !== 'running' || findStep() !== undefined, BUILD_MS, 50));
       if (this.lastBuild.state !== 'running') break;
-      const [{ id }, operation] = [findStep() ?? assert.fail(), this.lastBuild.id];
+      const { id } = findStep() ?? assert.fail();
+      const operation = this.lastBuild.id;
       this.app.close();
       killed.add(id);
       console.log(`# killed after ${id}`);

@@ -29,7 +29,6 @@ export class BuildingUser {
   }
 
   async addHost({ address }: Host, identityFile: string): Promise<void> {
-    const { page } = this.#view;
     await this.#at('connect-cluster').or(this.#at('add-host')).click();
     const dialog = this.#at('add-host-dialog');
     await dialog.getByLabel('Address').fill(address);

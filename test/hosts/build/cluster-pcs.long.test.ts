@@ -53,14 +53,17 @@ describe('a build with pcs', { skip: whyNoHosts() }, () => {
   test('a host with another corosync.conf or with resources is refused', async () => {
     const [hp1, hp2] = nodes;
     await hp1.runOnConsole(`cp ${CONF} /root/example.conf; sed -i 's/127.0.0.1/${hp1.address}/' ${CONF}`);
+    const ofConf = await planFailures().finally(() => hp1.runOnConsole(`cp /root/example.conf ${CONF}`));
+    assert.match(ofConf, /hp1/);
+
     await hp2.runOnConsole(`until cibadmin --query > /dev/null; do sleep 1; done
 cibadmin --create --scope resources --xml-text '<primitive id="app" class="ocf" provider="pacemaker" type="Dummy"/>'`);
-    const failures = await planFailures();
-    await assert.rejects(on.app.api.buildCluster(hostIds, request));
-    await hp1.runOnConsole(`cp /root/example.conf ${CONF}`);
-    await hp2.runOnConsole(`cibadmin --delete --xml-text '<primitive id="app"/>'`);
-    assert.match(failures, /hp1/);
-    assert.match(failures, /hp2/);
+    try {
+      assert.match(await planFailures(), /hp2.* has resources/);
+      await assert.rejects(on.app.api.buildCluster(hostIds, request));
+    } finally {
+      await hp2.runOnConsole('systemctl stop pacemaker; rm /var/lib/pacemaker/cib/*; systemctl start pacemaker');
+    }
   });
 
   test('a failure after Corosync has started leaves the hosts as they were', async () => {

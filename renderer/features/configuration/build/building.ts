@@ -147,7 +147,8 @@ export const useBuilding = defineStore('building', () => {
   /** `index`: the place of the node in the nodelist. Without one the host takes the first node that has none, or becomes a new node. */
   function place(documentId: string, hostId: string, index: number | null): Promise<boolean> {
     const work = async (): Promise<void> => {
-      const [before, host] = [find(documentId), fleet.host(hostId)];
+      const before = find(documentId);
+      const host = fleet.host(hostId);
       if (before === null || host === null) return;
       const why = whyNotNow('create-cluster', hostId);
       if (why !== null) return toasts.showRefusal(why);

@@ -58,7 +58,7 @@ export async function inspectFoundingHost(node: DesignedNode, peers: readonly st
   const reasons = [
     whyConfStays(node, observation),
     cibs.some(({ hasResources }) => hasResources) &&
-      `Pacemaker on ${name} has resources. If they are no longer needed, run "pcs cluster destroy" there.`,
+      `The CIB of ${name}, or a backup of it, has resources. If they are no longer needed, run "pcs cluster destroy" there.`,
     cibs.some(({ version }) => version === null) && `The CIB of ${name} cannot be read, so it may have resources.`,
     stack.runsPacemakerRemote && `${name} is a Pacemaker Remote node. Remove it from its cluster first.`,
     stack.sbd?.isEnabled === true &&
