@@ -84,7 +84,7 @@ describe('fencing for two pcs nodes', { skip: whyNoHosts() }, () => {
     await cluster.qnetd.cutPower();
     bmcs = await Bmcs.start(cluster.lab, cluster.nodes);
     await hp1.runOnConsole(FOLLOW_TUTORIAL);
-    const prepare = `${REMOVE_PCSD}\n${setEnabled('corosync pacemaker', true)}\napt-get -qq update\n${RECORD_ARGUMENTS}`;
+    const prepare = `${REMOVE_PCSD}\n${setEnabled('corosync pacemaker', true)}\n${RECORD_ARGUMENTS}`;
     await Promise.all(cluster.nodes.map((host) => host.runOnConsole(prepare)));
     app = await appOn(cluster.lab, settings, settings, cluster.nodes);
     await waitForView('the finding', ({ findings }) => findings.some(({ fault }) => fault === 'fencing-disabled'));

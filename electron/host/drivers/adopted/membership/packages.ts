@@ -18,9 +18,12 @@ export interface Installation {
   readonly steps: readonly HostStep[];
 }
 
-/** apt-get must not remove a package to resolve a conflict: on Proxmox VE that could be pve-manager. */
+/**
+ * apt-get must not remove a package to resolve a conflict: on Proxmox VE that could be pve-manager. Its lists may be missing or old, and
+ * their update fails for a repository without a subscription.
+ */
 const INSTALLERS = {
-  'apt-get': 'DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove',
+  'apt-get': 'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove',
   dnf: 'dnf install -y',
   zypper: 'zypper --non-interactive install',
 } as const;

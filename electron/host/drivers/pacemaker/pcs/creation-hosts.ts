@@ -95,7 +95,7 @@ export async function planStackInstallation(hosts: readonly PcsHost[]): Promise<
       : commandStep(host, {
           id,
           title,
-          command: `apt-get update; ${command} --no-install-recommends`,
+          command: `${command} --no-install-recommends`,
           timeoutMs: INSTALL_MS,
         }),
   );
