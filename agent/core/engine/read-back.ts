@@ -1,6 +1,7 @@
 /** Compares what an engine runs with what a corosync.conf asks for. */
 import { BUNDLED } from '../conf/engines.ts';
 import { cmapOf, configVersionOf, effectiveTimers, parse } from '../conf/index.ts';
+import { standardOf } from '../conf/defaults.ts';
 import { dscpOf } from '../conf/dscp.ts';
 import { keyFact } from '../conf/keys.ts';
 import { findDrift } from '../conf/running-conf.ts';
@@ -88,7 +89,14 @@ const RING_NUMBER = 'totem.interface.ringnumber';
 
 function compare(key: string, should: string, cmap: (key: string) => string | null): string[] {
   const is = cmap(key);
-  return is !== null && isStoredAs(key, should, is) ? [] : [`${key} is ${is ?? 'not set'} instead of ${should}`];
+  const isRunning = is === null ? isFixedDefault(key, should) : isStoredAs(key, should, is);
+  return isRunning ? [] : [`${key} is ${is ?? 'not set'} instead of ${should}`];
+}
+
+/** A reload drops a new key that only a start can set. With its default value, such a key asks for what is running already. */
+function isFixedDefault(key: string, written: string): boolean {
+  const fact = keyFact(key.slice(0, key.lastIndexOf('.')), key.slice(key.lastIndexOf('.') + 1));
+  return fact?.effect === 'restart' && standardOf(fact, 'corosync3') === written;
 }
 
 /** Corosync stores the keys that it knows as numbers, and all others as written. Which ones it knows depends on its version. */
