@@ -85,7 +85,8 @@ logging.logger_subsys.QUORUM.subsys (str) = QUORUM
 });
 
 test('a default value that a reload cannot store counts as running, and no other value does', () => {
-  const differs = (key: string, value: string): boolean => differingSettings(new Map([[key, value]]), () => null).length > 0;
+  const differs = (key: string, value: string): boolean =>
+    differingSettings(new Map([[key, value]]), () => null).length > 0;
   assert.deepEqual([differs('totem.transport', 'knet'), differs('totem.ip_version', 'ipv6-4')], [false, false]);
   assert.deepEqual([differs('totem.transport', 'udpu'), differs('totem.token', '3000')], [true, true]);
 });
