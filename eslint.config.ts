@@ -166,7 +166,7 @@ const config: Linter.Config[] = [
     files: ['renderer/**/*.{ts,vue}'],
     // These ask for the program that a file is validated or built for, the history rule of one file, and the chosen demo.
     ignores: [
-      'renderer/features/configuration/{LocalConf.vue,build/*,document/*}',
+      'renderer/features/configuration/{LocalConf.vue,build/BuildDialog.vue,document/*}',
       'renderer/features/files/{Delete,FileHistory}Dialog.vue',
       'renderer/features/demo/*',
     ],

@@ -7,7 +7,11 @@ export function proposeDrill(cluster: ClusterView): { readonly fault: Fault; rea
   // Of two nodes, the first wins a fence race.
   const last = members.at(-1);
   if (last === undefined || members.length < 2 || capabilities.procedures.drill.unavailable !== undefined) return null;
-  if (cluster.adopted?.manager === 'pacemaker')
+  // Our agent sets up fencing only with its first HA resource.
+  if (
+    capabilities.procedures.fencing.unavailable === undefined &&
+    capabilities.procedures.haSetup.unavailable !== undefined
+  )
     return {
       fault: { kind: 'isolate', node: last.name },
       purpose: `Before it carries workloads, prove that it fences a failed node.`,
