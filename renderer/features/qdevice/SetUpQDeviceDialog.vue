@@ -57,7 +57,7 @@ const options = computed(() => [
 ]);
 function findFirstChoice(): HostView | undefined {
   if (present !== undefined) return hosts.value.find(({ host }) => host.address === present);
-  return named ? findHostNamed(hosts.value, [named]) : hosts.value[0];
+  return named ? (findHostNamed(hosts.value, [named]) ?? undefined) : hosts.value[0];
 }
 hostId.value = findFirstChoice()?.id ?? WITHOUT_SSH;
 /** Set when the chosen host has another address than the draft names. */
