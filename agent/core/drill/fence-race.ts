@@ -1,14 +1,16 @@
 /** Decides whether the fencing delays let the other node win, when one of two nodes is isolated and both keep quorum. Pure. */
 import { modelOf } from '../conf/read-model.ts';
-import { DEVICE_S, ELECTION_S } from '../conf/watchdogs/failure-timeline.ts';
+import { ELECTION_S } from '../conf/watchdogs/failure-timeline.ts';
 import type { Facts } from '../health/cluster/facts.ts';
 import { findPacemaker } from '../health/cluster/pacemaker.ts';
 import { clusterFencingOf } from '../health/observation/fencing.ts';
 import { listLevels } from '../health/pacemaker/fencing-levels.ts';
 import { err, ok, type Result } from '../result.ts';
 
+/** The race is decided when the power is off, long before the fence agent has switched it on again. */
+const POWER_OFF_S = 5;
 /** In this time the winner must become the DC and switch the other node off. */
-const NEEDED_LEAD_S = ELECTION_S + DEVICE_S;
+const NEEDED_LEAD_S = ELECTION_S + POWER_OFF_S;
 
 /** The seconds by which the fencing of `winner` begins later than that of `loser`, at least. Both are names in Pacemaker. */
 function computeLeadS({ hosts }: Facts, winner: string, loser: string): number {

@@ -66,8 +66,11 @@ const delay = ({ earliestS, latestS }: Span, leastS: number, mostS = leastS): Sp
 const SCHEDULER_S = 2;
 /** If the failed node was the DC, an election comes first. It took this long on busy servers. */
 export const ELECTION_S = 8;
-/** Nothing tells how fast a fence device is, short of fencing a node. */
-export const DEVICE_S = 5;
+/**
+ * Only a fencing tells how fast a device is. Its agent switches the node off and on, and polls the power state after each, so that IPMI
+ * needs more than 5 s even from a simulator. This is the default `power_timeout` of fence-agents.
+ */
+const DEVICE_S = 20;
 
 function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFencing): Recovery {
   const { devices, isEnabled, priorityDelayS, sbd, watchdogWaitS } = setup;
@@ -98,7 +101,7 @@ function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFen
   const ofDelay = delays === 0 ? '' : `, after a delay of up to ${delays} s`;
   const begun = delay(scheduled, leastS, longestDelayS(setup));
   if (sbd === null || !devices.some(({ agent }) => agent.endsWith('sbd')))
-    return after(delay(begun, 0, DEVICE_S), `Assumes that the fence device answers within ${DEVICE_S} s${ofDelay}.`);
+    return after(delay(begun, 0, DEVICE_S), `Assumes that the fence device resets the node within ${DEVICE_S} s${ofDelay}.`);
   const waitS = sbdWaitS(setup, sbd);
   return waitS === null
     ? { basis: ['The time for fencing is unknown, because the header of the sbd disk cannot be read.'] }
