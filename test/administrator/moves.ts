@@ -18,8 +18,9 @@ const OPERATION_MS = 20 * 60_000;
 async function finish({ app, log }: Desk, started: Promise<{ operation: string }>): Promise<void> {
   const { operation } = await started;
   const read = () => app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail('It has vanished.');
-  assert.ok(await until(() => read().state !== 'running', OPERATION_MS, 5000), `"${read().title}" does not end.`);
-  const { error, result, state, title } = read();
+  await until(() => read().state !== 'running', OPERATION_MS, 5000);
+  const { error, result, state, steps, title } = read();
+  assert.notEqual(state, 'running', `"${title}" does not end: ${JSON.stringify(steps.find((step) => step.state === 'running'))}`);
   assert.equal(state, 'done', `"${title}" was offered, and has failed: ${error}`);
   log(`  ${result}`);
 }
