@@ -4,10 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { DemoKind } from '../../electron/host/api.ts';
-import { HostApp } from '../../electron/host/app.ts';
-import { playStory, type Story } from './demo-story.ts';
-import { startInlineThread } from './inline-thread.ts';
+import type { Story } from './demo-story.ts';
 import { useVirtualTime } from './virtual-time.ts';
+
+// A module that stores a timer function while it loads would keep the real one.
+useVirtualTime();
+const { HostApp } = await import('../../electron/host/app.ts');
+const { playStory } = await import('./demo-story.ts');
+const { startInlineThread } = await import('./inline-thread.ts');
 
 const { demoDirectory, kind } = workerData as { readonly kind: DemoKind; readonly demoDirectory: string };
 
@@ -31,5 +35,4 @@ async function playSeed(seed: number): Promise<Story> {
   }
 }
 
-useVirtualTime();
 parentPort?.on('message', (seed: number) => void playSeed(seed).then((story) => parentPort?.postMessage(story)));
