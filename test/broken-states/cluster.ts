@@ -10,6 +10,8 @@ export const isAgent = (type: TargetType): type is AgentType => type.startsWith(
 
 export type NodeName = 'hp1' | 'hp2' | 'hp3';
 export const NODES: readonly NodeName[] = (['hp1', 'hp2', 'hp3'] as const).slice(0, shapeOfRun().size);
+export const HAS_QDEVICE = shapeOfRun().hasQDevice === true;
+export const COROSYNC_UNITS = HAS_QDEVICE ? 'corosync corosync-qdevice' : 'corosync';
 /** With our agent: a host outside the cluster, which can become the clone of a node. */
 export const SPARE = 'hp4';
 
@@ -42,6 +44,12 @@ function section(name: string, lines: readonly string[]): string[] {
   return [`${name} {`, ...lines.map((line) => `  ${line}`), '}'];
 }
 
+const QDEVICE = section('device', [
+  'model: net',
+  'votes: 1',
+  ...section('net', ['algorithm: ffsplit', 'host: hp4', 'tls: off']),
+]);
+
 /** The file of the intact cluster, with the options that pcs or pvecm writes. */
 export function formatConf(type: TargetType, nodes: readonly NodeName[] = NODES): string {
   const isPcs = type === 'pcs';
@@ -62,10 +70,11 @@ export function formatConf(type: TargetType, nodes: readonly NodeName[] = NODES)
         'secauth: on',
         ...(isAgent(type) ? [`transport: ${type === 'agent-bundled' ? 'udpu' : 'knet'}`] : []),
       ];
+  const ofPair = HAS_QDEVICE ? QDEVICE : isPcs ? ['two_node: 1'] : [];
   return [
     section('logging', ['to_syslog: yes', isPcs ? 'timestamp: on' : 'debug: off']),
     section('nodelist', nodelist),
-    section('quorum', ['provider: corosync_votequorum', ...(isPcs && nodes.length === 2 ? ['two_node: 1'] : [])]),
+    section('quorum', ['provider: corosync_votequorum', ...(nodes.length === 2 ? ofPair : [])]),
     section('totem', [`cluster_name: ${CLUSTER_NAMES[type]}`, ...totem, ...SHORT_TOKEN, 'version: 2']),
   ]
     .map((lines) => `${lines.join('\n')}\n`)

@@ -3,7 +3,7 @@ import type { IncidentCause } from '../../agent/core/incidents/incident.ts';
 import { quote } from '../../agent/core/shell-word.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { pick, shuffle } from './choose.ts';
-import { NODES, type NodeName, type SPARE, type TargetType } from './cluster.ts';
+import { COROSYNC_UNITS, NODES, type NodeName, type SPARE, type TargetType } from './cluster.ts';
 
 /** Runs on these nodes at once. Its exit code is ignored, because a broken cluster refuses many commands. */
 export interface Step {
@@ -72,7 +72,7 @@ export const stopCorosync = (type: TargetType): string =>
 
 /** Corosync reports to systemd only after it has started, and with some files it hangs before that. */
 export const startCorosync = (type: TargetType): string =>
-  `timeout 10 systemctl start corosync${type === 'pcs' ? ' && systemctl start --no-block pacemaker' : ''}`;
+  `timeout 10 systemctl start ${COROSYNC_UNITS}${type === 'pcs' ? ' && systemctl start --no-block pacemaker' : ''}`;
 
 export const restartCorosync = (type: TargetType, nodes: readonly NodeName[]): Step[] => [
   { nodes, script: stopCorosync(type) },

@@ -1,6 +1,6 @@
 /** What is wrong with a cluster according to its own tools. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { GUESTS, NODES, type ClusterType } from './cluster.ts';
+import { GUESTS, HAS_QDEVICE, NODES, type ClusterType } from './cluster.ts';
 import type { NodeReading } from './tool-output.ts';
 
 const when = (condition: boolean, problem: string): string[] => (condition ? [problem] : []);
@@ -16,6 +16,7 @@ function findCorosyncProblems({ corosync, file, isFileValid, key }: NodeReading)
     ...when(votes === null, 'no quorum provider'),
     ...when(votes?.isQuorate === false, 'no quorum'),
     ...when(members.length < listed.length, `members ${members.join(' ')}`),
+    ...when(HAS_QDEVICE && votes !== null && votes.total <= members.length, 'no vote of the QDevice'),
     ...links.flatMap(({ down, link }) =>
       when(
         down.some((peer) => members.includes(peer)),
@@ -120,7 +121,10 @@ export function findDeviations(type: ClusterType, nodes: readonly NodeReading[])
     const isIdle = ({ role }: { readonly role: string }): boolean => !/^(Started|Promoted|Unpromoted)$/.test(role);
     return [
       ...timedOut.map((tool) => `${tool} timed out`),
-      ...when(corosync?.members.length !== NODES.length || corosync.votes?.expected !== NODES.length, 'votes'),
+      ...when(
+        corosync?.members.length !== NODES.length || corosync.votes?.expected !== NODES.length + Number(HAS_QDEVICE),
+        'votes',
+      ),
       ...when(pacemaker?.resources.some(isIdle) === true, 'a resource is not started'),
       ...guests.flatMap(({ vmid }) => when(!running.includes(`vm:${vmid}`), `guest ${vmid} does not run`)),
       ...when(guests.some(({ isHa }) => isHa) && proxmox?.isLrmActive !== true, 'the LRM is not active'),

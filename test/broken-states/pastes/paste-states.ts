@@ -175,3 +175,21 @@ export const PROXMOX_STATES: readonly PasteState[] = [
   { name: 'cut off, beside the failed guest', steps: [on('last', CUT_OFF, 'sleep 5')] },
   { name: 'quorum forced, beside the failed guest', steps: [on('last', 'corosync-quorumtool -e 1; sleep 5')] },
 ];
+
+const BLOCK_QNETD = `nft 'add table inet qnetd; add chain inet qnetd output { type filter hook output priority 0; }; add rule inet qnetd output tcp dport 5403 reject with tcp reset'
+${waitFor('! corosync-qdevice-tool -s | grep -q "^State:.*Connected"', 40)}; sleep 3`;
+const WAIT_FOR_VOTE = waitFor('corosync-quorumtool -s | grep -q " A,V,.*(local)"', 40);
+const UNBLOCK_QNETD = `nft delete table inet qnetd\n${WAIT_FOR_VOTE}`;
+const START_LAST = on('last', 'systemctl start corosync corosync-qdevice', WAIT_FOR_VOTE, 'sleep 8');
+
+/** For two nodes of Proxmox VE with a QDevice. */
+export const QDEVICE_STATES: readonly PasteState[] = [
+  HEALTHY,
+  LINK_DOWN,
+  { name: 'QDevice unreachable', steps: [on('all', BLOCK_QNETD)], undo: [on('all', UNBLOCK_QNETD)] },
+  { name: 'QDevice unreachable from one node', steps: [on('last', BLOCK_QNETD)], undo: [on('last', UNBLOCK_QNETD)] },
+  { name: 'QDevice client stopped', steps: [on('last', stopUnit('corosync-qdevice'), 'sleep 3')], undo: [START_LAST] },
+  { name: 'cut off', steps: [on('last', CUT_OFF, 'sleep 5')], undo: [on('last', RECONNECT, WAIT_FOR_VOTE, 'sleep 8')] },
+  { name: 'Corosync stopped', steps: [on('last', stopUnit('corosync-qdevice corosync'), 'sleep 5')] },
+  { name: 'Corosync stopped, and QDevice unreachable', steps: [on('first', BLOCK_QNETD)] },
+];

@@ -9,7 +9,14 @@ import { readTools, resetCluster, waitUntilStill } from '../drive-cluster.ts';
 import { waitFor, writeFile } from '../fault.ts';
 import { hasHeldStill } from '../oracle.ts';
 import { killUnits } from '../restore.ts';
-import { CRM_STATES, PCS_STATES, PROXMOX_STATES, type PasteState, type PasteStep } from './paste-states.ts';
+import {
+  CRM_STATES,
+  PCS_STATES,
+  PROXMOX_STATES,
+  QDEVICE_STATES,
+  type PasteState,
+  type PasteStep,
+} from './paste-states.ts';
 import { RIGS, savePastes, type PastedOutput, type PastedState, type RigName } from './recorded-pastes.ts';
 
 interface Rig {
@@ -24,6 +31,7 @@ interface Rig {
 const OF_COROSYNC = ['corosync-quorumtool -s', 'corosync-cfgtool -s', 'corosync-cfgtool -n', `cat ${CONF}`];
 const OF_PACEMAKER = ['crm_mon -1', 'crm_mon -1rfA', 'systemctl status corosync pacemaker', ...OF_COROSYNC];
 const OF_PROXMOX = ['pvecm status', 'ha-manager status', 'systemctl status corosync pve-cluster pve-ha-lrm pve-ha-crm'];
+const OF_QDEVICE = ['pvecm nodes', 'corosync-qdevice-tool -s', 'systemctl status corosync-qdevice'];
 
 const ofPackages = async ([host]: readonly Host[], names: string): Promise<string> =>
   (await host?.runOnConsole(`dpkg-query -W -f '\${Package} \${Version}, ' ${names}`))?.replace(/, $/, '') ?? '';
@@ -58,15 +66,25 @@ async function openCrm(): Promise<Rig> {
   return { type: 'pcs', origin, nodes, commands, states: CRM_STATES, close: () => cluster.down() };
 }
 
-async function openProxmox(nodeCount: number): Promise<Rig> {
-  const cluster = await PveCluster.up({ nodeCount, hasSecondLink: true, hasShortHaRounds: true });
+async function setUpQDevice({ members: [first = assert.fail()], qnetd }: PveCluster): Promise<void> {
+  const key = await first.runOnConsole('cat /root/.ssh/id_rsa.pub');
+  await qnetd.runOnConsole(`echo '${key.trim()}' >> /root/.ssh/authorized_keys`);
+  await first.runOnConsole(
+    `ssh-keyscan ${qnetd.address} >> /root/.ssh/known_hosts; pvecm qdevice setup ${qnetd.address}`,
+  );
+}
+
+async function openProxmox(nodeCount: number, hasQnetd = false): Promise<Rig> {
+  const cluster = await PveCluster.up({ nodeCount, hasQnetd, hasSecondLink: true, hasShortHaRounds: true });
   const nodes = cluster.members;
+  if (hasQnetd) await setUpQDevice(cluster);
   await cluster.addGuests(nodes.slice(0, 1).map((node) => ({ vmid: 101, node, isHa: true })));
   // watchdog-mux keeps writing to the deleted file, so no node is reset.
   await Promise.all(nodes.map((host) => host.attemptOnConsole('rm /var/lib/watchdog-device')));
   const origin = `${cluster.isReal ? 'the real programs' : 'stand-ins'}: ${await ofPackages(nodes, 'corosync')}`;
-  const commands = [...OF_PROXMOX, ...OF_COROSYNC];
-  return { type: 'proxmox', origin, nodes, commands, states: PROXMOX_STATES, close: () => cluster.down() };
+  const commands = [...OF_PROXMOX, ...OF_COROSYNC, ...(hasQnetd ? OF_QDEVICE : [])];
+  const states = hasQnetd ? QDEVICE_STATES : PROXMOX_STATES;
+  return { type: 'proxmox', origin, nodes, commands, states, close: () => cluster.down() };
 }
 
 const OPEN: Readonly<Record<RigName, () => Promise<Rig>>> = {
@@ -75,6 +93,7 @@ const OPEN: Readonly<Record<RigName, () => Promise<Rig>>> = {
   'crm-2': openCrm,
   'proxmox-3': () => openProxmox(3),
   'proxmox-2': () => openProxmox(2),
+  'proxmox-qdevice': () => openProxmox(2, true),
 };
 
 async function runSteps({ nodes }: Rig, steps: readonly PasteStep[] = []): Promise<void> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import type { ClusterType } from '../cluster.ts';
 
-export const RIGS = ['pcs-3', 'pcs-2', 'crm-2', 'proxmox-3', 'proxmox-2'] as const;
+export const RIGS = ['pcs-3', 'pcs-2', 'crm-2', 'proxmox-3', 'proxmox-2', 'proxmox-qdevice'] as const;
 export type RigName = (typeof RIGS)[number];
 
 export interface PastedOutput {

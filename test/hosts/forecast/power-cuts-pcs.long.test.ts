@@ -14,15 +14,18 @@ sed s/fence_lab/${FENCE_AGENT}/ ${FIRST_CIB} > $CIB_file
 cibadmin --delete --xml-text '<group id="service"/>'
 cibadmin --delete --xml-text '<clone id="db-clone"/>'`;
 
+const { hasQDevice = false, size } = shapeOfRun();
+
 async function open(): Promise<Target> {
   const cluster = await PcsCluster.up(shapeOfRun());
   const { lab, nodes, power, qnetd } = cluster;
   const close = (): Promise<void> => cluster.down();
   try {
-    await qnetd.cutPower();
+    if (!hasQDevice) await qnetd.cutPower();
     await Promise.all(nodes.map((host) => host.runOnConsole(`${PREPARE_AGENTS}\n${REMOVE_PCSD}\n${PREPARE_NODE}`)));
     await nodes[0].runOnConsole(CREATE_BASE);
-    return await toPacemakerTarget({ lab, nodes, power, devices: ['power'], moreUnits: '', close });
+    const moreUnits = hasQDevice ? 'corosync-qdevice' : '';
+    return await toPacemakerTarget({ lab, nodes, power, devices: ['power'], moreUnits, close });
   } catch (error) {
     await close();
     throw error;
@@ -30,6 +33,6 @@ async function open(): Promise<Target> {
 }
 
 // Of two nodes, only the fencing of hp1 has a delay.
-const defaultCuts = [`whole/none/power-cut/${shapeOfRun().size === 2 ? 'hp1' : 'hp2'}`];
+const defaultCuts = [`whole/none/power-cut/${size === 2 ? 'hp1' : 'hp2'}`];
 
 describePowerCuts({ name: 'pcs', ...PACEMAKER_CHOICES, defaultCuts, open });

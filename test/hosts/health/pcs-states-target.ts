@@ -1,5 +1,5 @@
 /** The cluster that pcs created, as a target of the broken states. */
-import { CONF, formatConf } from '../../broken-states/cluster.ts';
+import { CONF, COROSYNC_UNITS, formatConf, HAS_QDEVICE } from '../../broken-states/cluster.ts';
 import { stopUnit, waitFor, writeFile } from '../../broken-states/fault.ts';
 import { PREPARE_NODE, saveFiles } from '../../broken-states/restore.ts';
 import type { Target } from '../../broken-states/target.ts';
@@ -25,7 +25,7 @@ ${setEnabled('pcsd pcsd-ruby', false)}
 ${PREPARE_NODE}
 ${writeFile(CONF, conf)}
 ${saveFiles()}`;
-    await Promise.all([qnetd.cutPower(), ...nodes.map((host) => host.runOnConsole(prepare))]);
+    await Promise.all([HAS_QDEVICE ? null : qnetd.cutPower(), ...nodes.map((host) => host.runOnConsole(prepare))]);
     return {
       type: 'pcs',
       origin: (await nodes[0].runOnConsole(VERSIONS)).trim(),
@@ -50,7 +50,7 @@ ${saveFiles()}`;
         await Promise.all(nodes.map((host) => host.cutPower()));
         await Promise.all(nodes.map((host) => host.start()));
         // As pcs leaves it, the cluster does not start at boot. With the short dc-deadtime, Pacemaker must wait for all nodes.
-        const start = `systemctl start corosync && ${waitFor(`corosync-quorumtool -s | grep -q "^Nodes: *${nodes.length}"`, 30)}`;
+        const start = `systemctl start ${COROSYNC_UNITS} && ${waitFor(`corosync-quorumtool -s | grep -q "^Nodes: *${nodes.length}"`, 30)}`;
         await Promise.all(nodes.map((host) => host.attemptOnConsole(start)));
         await Promise.all(nodes.map((host) => host.attemptOnConsole('systemctl start pacemaker')));
       },
