@@ -58,7 +58,7 @@ export async function readDesign(
   const drawn = completeDesign(request.text, target);
   const { nodelist, totem } = model(parse(drawn));
   if (new Set(hostIds).size !== hostIds.length || hostIds.length !== nodelist.length)
-    throw new Error('Every node needs a host of its own.');
+    throw new Error('Every node needs a separate host.');
   const clusterName = totem.clusterName ?? '';
   const links = hostIds.map((id) => fleet.host(id));
   await Promise.all(links.map((link) => link.reread()));

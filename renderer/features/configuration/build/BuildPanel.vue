@@ -5,6 +5,7 @@ import { deviceOf, model, parse } from '../../../../agent/core/conf/index.ts';
 import type { ClusterView } from '../../../../electron/host/api.ts';
 import { useDialogs } from '../../../shared/stores/dialogs.ts';
 import { useDrawer } from '../../../shared/stores/drawer.ts';
+import { useFleet } from '../../../shared/stores/fleet.ts';
 import { whyNotNow } from '../../../shared/stores/guard.ts';
 import Banner from '../../../shared/ui/Banner.vue';
 import Button from '../../../shared/ui/Button.vue';
@@ -15,18 +16,19 @@ import { stepLine } from '../../operation/steps.ts';
 import { useLocalConf } from '../local-file.ts';
 import { useBuilding } from './building.ts';
 import { proposeDrill } from './first-drill.ts';
+import { isOutdated } from './outdated-build.ts';
 
 /** The last screen of a build: its progress, and then the way to continue it, or the drill that proves the cluster. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const dialogs = useDialogs();
 const drawer = useDrawer();
+const fleet = useFleet();
 const building = useBuilding();
 const local = useLocalConf();
 
 const build = computed(() => {
   const last = building.findBuildOf(cluster);
-  if (last === undefined || closed.has(last.id) || (cluster.drill?.last.startedMs ?? 0) > last.startedMs) return null;
-  return last;
+  return last === undefined || closed.has(last.id) || isOutdated(last, cluster, fleet.operations) ? null : last;
 });
 const design = computed(() =>
   local.documents.findLast(({ text }) => model(parse(text)).totem.clusterName === cluster.name),
