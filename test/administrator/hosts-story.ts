@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../agent/os/wait.ts';
+import { HostApp } from '../../electron/host/app.ts';
 import { seeded } from '../../electron/simulator/chance.ts';
-import { appWith } from '../hosts/app-on-host.ts';
 import { whyNoHosts, type HostLab } from '../hosts/lab/host-lab.ts';
 import type { Host } from '../hosts/lab/host.ts';
 import type { PowerSwitch } from '../hosts/power-switch.ts';
@@ -38,8 +38,10 @@ export function describeAdministrator(name: string, open: () => Promise<Rig>): v
       rig = opened.adopt(await open(), (made) => made.close());
       const settings = mkdtempSync(join(tmpdir(), 'ringmaster-administrator-'));
       opened.defer(() => rmSync(settings, { recursive: true }));
-      const app = opened.adopt(appWith(rig.lab, settings), (made) => made.close());
-      const { identityFile } = rig.lab;
+      const { identityFile, knownHostsFile } = rig.lab;
+      // The desktop app diagnoses faults without a connected page.
+      const options = { settingsDirectory: settings, bundleDirectory: settings, knownHostsFile, lab: null };
+      const app = opened.adopt(new HostApp({ ...options, shell: 'electron' }), (made) => made.close());
       for (const { address, name: node } of rig.nodes)
         await app.api.addHost({ name: node, address, port: 22, user: 'root', identityFile });
       fates = new Fates(app, (node) => findHost(node).isOn);
