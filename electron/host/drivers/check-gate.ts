@@ -1,4 +1,5 @@
 /** Asks agent/core/health/change-gate.ts with a fresh assessment of a cluster, whatever its type. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   isFileSystemHang,
   reportProbed,
@@ -17,6 +18,8 @@ import { probeMembers, type MemberProbe } from './probe-members.ts';
 
 /** A host that takes longer counts with its last report. The countdown of a trial leaves less time. */
 const REFRESH_MS: Readonly<Record<ChangeStage, number>> = { plan: 15_000, start: 15_000, keep: 3_000 };
+/** At a boot, pmxcfs starts before Corosync, and tries to connect every 6 s. Until then it looks like one that has failed. */
+const PMXCFS_RETRY_MS = 7_000;
 
 /** Rejects when the cluster cannot carry a change. `leaving`: the IDs of the nodes that the change removes. */
 export function checkGate(
@@ -27,11 +30,21 @@ export function checkGate(
 ): Promise<void> {
   const evaluate = (probes: Probes): void =>
     throwIfRefused(whyRefused(fleet.cluster(clusterId), probes, stage, leaving));
-  return runReading(async () => {
+  async function afterStart(probes: Probes): Promise<Probes> {
+    const faults = fleet.cluster(clusterId).members.flatMap((member) => findProbedFault(member, probes));
+    if (faults.length === 0 || faults.some(isFileSystemHang)) return probes;
+    await sleep(PMXCFS_RETRY_MS);
+    await reread();
+    return probeProxmox(fleet, clusterId, false);
+  }
+  function reread(): Promise<unknown> {
     const hosts = [...fleet.reachableMembers(clusterId), ...fleet.adoptedMembers(clusterId)];
-    const refreshed = withinOr(Promise.allSettled(hosts.map((host) => host.reread())), REFRESH_MS[stage], null);
+    return withinOr(Promise.allSettled(hosts.map((host) => host.reread())), REFRESH_MS[stage], null);
+  }
+  return runReading(async () => {
+    const refreshed = reread();
     const probing = probeProxmox(fleet, clusterId, false);
-    const probes = await (stage === 'keep' ? withinOr(probing, KEEP_PROBE_MS, NO_PROBES) : probing);
+    const probes = await (stage === 'keep' ? withinOr(probing, KEEP_PROBE_MS, NO_PROBES) : probing.then(afterStart));
     // The inspection of a node whose /etc/pve hangs is slow, and would add nothing.
     if (![...probes.values()].some(({ fault }) => fault?.hangs === true)) await refreshed;
     evaluate(probes);
@@ -104,7 +117,7 @@ function findProbedFault({ name, nodeId, state }: ClusterMember, probes: Probes)
       : [];
   const views = [...probes.values()].filter((probe) => probe.quorateWith?.includes(nodeId) && probe.group.length > 0);
   return views.length > 0 && views.every(({ group }) => !group.includes(nodeId))
-    ? reportProbed(name, false, 'Its pmxcfs has left the cluster, so it receives no changes.', RESTART_PMXCFS)
+    ? reportProbed(name, false, 'Its pmxcfs is not connected to the others, so it receives no changes.', RESTART_PMXCFS)
     : [];
 }
 

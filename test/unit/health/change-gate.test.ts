@@ -100,7 +100,10 @@ describe('/etc/pve', () => {
 
   test('whose pmxcfs has given up is seen from the other nodes', () => {
     const output = probe('read 0', 'yes 1 2 3', '1 2');
-    assert.match(refusal([pve, null, null], { probes: { 1: output } }), /not working on db3\. Its pmxcfs has left/);
+    assert.match(
+      refusal([pve, null, null], { probes: { 1: output } }),
+      /not working on db3\. Its pmxcfs is not connected/,
+    );
   });
 
   test('that hangs according to the status refuses also the removal of that node, but not Keep', () => {
