@@ -151,7 +151,7 @@ export const planPcsCreation: Features['creation'] = async (_context, design) =>
   const online = waitForPacemaker(leader, names);
   if (isRunning) return { ...shared, checks: fencing.checks, steps: [...fencing.prepare, online] };
 
-  const trust = planTrust({ members: [leader], joining: others });
+  const trust = planTrust({ isFounding: true, members: [leader], joining: others });
   const taken = failOn(
     'free',
     'The hosts have no other cluster',

@@ -20,6 +20,8 @@ interface TrustRequest {
   readonly joining?: readonly PcsHost[];
   /** Hosts that the members contact, but that need no tokens themselves, such as a leaving node. */
   readonly others?: readonly PcsHost[];
+  /** The only member is the first node of a new cluster. */
+  readonly isFounding?: boolean;
 }
 
 export interface Trust {
@@ -38,7 +40,7 @@ interface Authorization extends Pick<Trust, 'checks' | 'passwords'> {
   authorize(sources: readonly PcsHost[], id: string): HostAction;
 }
 
-export function planTrust({ joining = [], members, others = [] }: TrustRequest): Trust {
+export function planTrust({ isFounding = false, joining = [], members, others = [] }: TrustRequest): Trust {
   const all = [...members, ...joining, ...others];
   // A pcs that is yet to be installed is taken to be as new as that of the others.
   const usesTokens = all.every(({ facts }) => facts.version === null || isAtLeast(facts.version, '0.10.8'));
@@ -52,7 +54,7 @@ export function planTrust({ joining = [], members, others = [] }: TrustRequest):
     usesTokens && !members.includes(target) && joining.some((host) => host !== target);
   const targets = all.filter((target) => isUntrusted(target) || isNeededByJoining(target));
   const planned = targets.map((target) => {
-    const named = isResolved(target, members) ? { ...target, address: target.name } : target;
+    const named = isResolved(target, isFounding ? all : members) ? { ...target, address: target.name } : target;
     return { target, ...(usesTokens ? byToken(named) : byPassword(named)) };
   });
   // With a password, pcs copies the token to the other nodes itself.
@@ -62,7 +64,9 @@ export function planTrust({ joining = [], members, others = [] }: TrustRequest):
   );
   const stopped = all.filter(({ facts }) => !facts.pcsd.isActive);
   const steps = [
-    ...stopped.map((host) => startPcsd(host, !members.includes(host), joining.includes(host))),
+    ...stopped.map((host) =>
+      startPcsd(host, isFounding || !members.includes(host), isFounding || joining.includes(host)),
+    ),
     ...planned.flatMap(({ authorize, prepare, target }): HostStep[] => {
       const step = authorize(sources, `auth-${target.name}`);
       const isNew = joining.includes(target) && statusOf(members[0], target.name) === 'unknown';
