@@ -35,8 +35,12 @@ const headline = computed(
     (answer.value?.answer === 'yes' && error.value === null && yesText) ||
     (isAnswer ? answer.value?.headline : answer.value?.statement),
 );
-/** A plain yes must not hide its limits. */
-const limits = computed(() => answer.value?.findings.filter(({ id }) => id === 'unchecked' || id === 'reboot') ?? []);
+/** A plain yes must not hide its limits. Shown alone, they would look like the reasons of another answer. */
+const limits = computed(() => {
+  const findings = answer.value?.findings ?? [];
+  const own = findings.filter(({ id }) => id === 'unchecked' || id === 'reboot');
+  return own.length === 0 ? [] : findings.filter((found) => own.includes(found) || found.severity !== 'info');
+});
 const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
 

@@ -95,7 +95,7 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
       causeDetail: reason,
       remedy: bringBack(`Start ${node}.`),
     });
-  const when = 'about two minutes after the failure, or after quorum has returned';
+  const when = 'two to three minutes after the failure, or after quorum has returned';
   const remedy =
     fate === 'moves'
       ? `HA recovers it on ${to.join(' or ')} ${when}. No action is needed.`
