@@ -42,7 +42,7 @@ export interface StatusOutput {
 }
 
 function rateLine({ form, groups, text }: ReadLine, above: Groups): Trouble | null {
-  const topic = typeof form.trouble === 'function' ? form.trouble(groups, above) : form.trouble;
+  const topic = typeof form.trouble === 'function' ? form.trouble(groups, above, text) : form.trouble;
   if (topic === undefined) return null;
   const { names, node, resource, toolGuest, toolUnit } = groups;
   const ofUnit = topic === 'logged' ? above['toolUnit'] : toolUnit;
@@ -103,7 +103,10 @@ export function readStatusOutput(matching: Matching, first: number): StatusOutpu
   }
   if (gap.some((line) => OMISSION.test(line))) texts.push('...');
   const isFragment = texts.includes('...');
-  const all = [...(grammar.findTrouble?.(read, isFragment) ?? []), ...troubles];
+  const all = [
+    ...(grammar.findTrouble?.(read, isFragment) ?? []),
+    ...(grammar.reviseTrouble?.(troubles, read) ?? troubles),
+  ];
   const text = `${texts.join('\n')}\n`;
   const saysAnything = all.length > 0 || (grammar.content ?? /./).test(text);
   return {

@@ -31,7 +31,12 @@ function isTrue(
     // Its lines are compared with the paste.
     'printed-trouble': () => true,
     'no-quorum': () => holds(({ corosync }) => corosync?.votes?.isQuorate !== true),
-    'node-absent': () => holds((node) => isMissed(node, nodes)),
+    'node-absent': () =>
+      holds((node) => isMissed(node, nodes)) || (message.includes('do not say whose') && state.includes('QDevice')),
+    'witness-no-vote': () =>
+      nodes.every(
+        (node) => (names.length > 0 && !named.includes(node)) || !/ A,V,.*\(local\)/.test(tools[node.name] ?? ''),
+      ),
     'split-brain': () => findQuoratePartitions(nodes).length > 1,
     'running-twice': () => hasSplitBrain(nodes),
     'forced-quorum': () =>

@@ -143,3 +143,48 @@ test('a prompt may end in ">", and a log that tells of a missing quorum is quote
   ])
     assert.ok(assessText(`${HEALTHY}Jan 04 10:00:00 n1 ${message}\n`).printed.some((line) => line.endsWith(message)));
 });
+
+const toQuorum = (expected: number, total: number, needed: number): string =>
+  `root@n1:~# pvecm status\nNodes: ${total}\nNode ID: 0x00000001\nQuorate: ${total >= needed ? 'Yes' : 'No'}\nExpected votes: ${expected}\nTotal votes: ${total}\nQuorum: ${needed}\n`;
+
+test('the unseen nodes may have quorum only if their votes suffice', () => {
+  for (const text of [toQuorum(2, 1, 2), toQuorum(4, 2, 3), toQuorum(6, 3, 4)])
+    assert.doesNotMatch(tell(text), /enough for a quorum/);
+  assert.match(tell(toQuorum(3, 1, 2)), /enough for a quorum/);
+});
+
+test('expected votes that drop between two outputs are named', () => {
+  for (const text of [toQuorum(2, 1, 2) + toQuorum(1, 1, 1), toQuorum(5, 2, 3) + toQuorum(2, 2, 2)])
+    assert.match(tell(text), /^Corosync expects fewer votes on n1/);
+  assert.doesNotMatch(tell(toQuorum(1, 1, 1) + toQuorum(2, 2, 2)), /fewer votes/);
+});
+
+test('a failure gets no effect that depends on the constraints', () => {
+  for (const rest of [
+    "Failed Resource Actions:\n* db_start_0 on n1 'error' (1): call=4, exec=0ms\n",
+    'Migration Summary:\n* Node n2:\ndb: migration-threshold=1000000 fail-count=1\n',
+    "Failed Fencing Actions:\n* reboot of n2 failed: delegate=n1, last-failed='x' (a later attempt succeeded)\n",
+  ])
+    assert.doesNotMatch(tell(HEALTHY + rest), /may stay down|redundancy|Test the fence device/);
+});
+
+test('a remote node, and the old entry of a node, get their own advice', () => {
+  for (const line of ['RemoteOFFLINE: [ r1 ]', 'GuestOFFLINE: [ r1 ]', 'RemoteNode r1: OFFLINE'])
+    assert.match(tell(toStatus(`${BOTH}${line}\n`)), /remote node r1[^]*pacemaker_remote/);
+  for (const line of ['Node n1 (77): UNCLEAN (offline)', 'Node n1: OFFLINE'])
+    assert.match(tell(toStatus(`${line}\n${BOTH}`)), /^Pacemaker lists n1 twice/);
+});
+
+test('the warnings of ssh and the shell are no trouble of the cluster', () => {
+  for (const line of [
+    "Warning: Permanently added 'n1' (ED25519) to the list of known hosts.",
+    'warning: setlocale: LC_ALL',
+  ])
+    assert.deepEqual(assessText(`${HEALTHY}${line}\n`).faults, []);
+});
+
+test('two outputs with the same resource on different nodes may be from different times', () => {
+  const toSide = (own: string, other: string): string =>
+    `root@${own}:~# pcs status\nCurrent DC: ${own} - partition WITHOUT quorum\nOnline: [ ${own} ]\nOFFLINE: [ ${other} ]\nvip (ocf:heartbeat:IPaddr2): Started ${own}\n`;
+  assert.match(tell(toSide('n1', 'n2') + toSide('n2', 'n1')), /^The outputs show vip running twice[^]*different times/);
+});

@@ -44,6 +44,12 @@ const isAdmitted = (found: Finding): boolean =>
 /** The live advice assumes that the app has seen the processes, the scores and the time. */
 const advise = (found: Finding, text: string): Finding => ({ ...found, fix: 'remedy', remedy: { text } });
 
+const restate = ({ cause: _cause, detail: _detail, ...found }: Finding, lead: string): Finding => ({
+  ...found,
+  lead,
+  message: lead,
+});
+
 /** Without subjects, the finding would take the lines of every resource. */
 const nameDevices = (found: Finding, { hosts }: Facts): Finding => ({
   ...found,
@@ -71,10 +77,23 @@ function doubtForcing(found: Finding, { hosts }: Facts): Finding {
   };
 }
 
+/** Two outputs are never from the same moment. */
+function doubtDoubleStart({ workloads = [], ...found }: Finding): Finding {
+  const nodes = listSome([...new Set(workloads.flatMap((workload) => workload.nodes ?? []))]);
+  const role = workloads.every(({ fate }) => fate === 'promoted-twice') ? 'promoted' : 'running';
+  return advise(
+    restate(found, `The outputs show ${listSome(workloads.map(({ id }) => id))} ${role} twice: on ${nodes}.`),
+    'Unless the outputs are from different times, such as the steps of a failover test, decide which copy to keep. Stop the other one or power off its node at once.',
+  );
+}
+
 const REWORDINGS: Partial<Record<FaultId, (found: Finding, facts: Facts) => Finding>> = {
   'lrm-dead': (found) =>
     advise(
-      found,
+      restate(
+        found,
+        `HA has no recent report from ${listSome(found.nodes)}, so it cannot start or recover resources there.`,
+      ),
       `Check that ${listSome(found.nodes)} is online and has quorum. If pve-ha-lrm is stopped or disabled there, run "systemctl enable --now pve-ha-lrm". If it is running, read its log.`,
     ),
   'no-ha-manager': (found) =>
@@ -90,6 +109,7 @@ const REWORDINGS: Partial<Record<FaultId, (found: Finding, facts: Facts) => Find
     ),
   'fence-device-failed': nameDevices,
   'forced-quorum': doubtForcing,
+  'running-twice': doubtDoubleStart,
 };
 
 /** Without the constraints, nothing tells which of these resources waits for which. */

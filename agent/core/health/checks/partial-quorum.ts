@@ -49,7 +49,9 @@ function findMissingVotes(facts: Facts): Finding[] {
   const { cluster } = facts;
   const { lacksVotes, nodes, quorum, qdeviceAway } = cluster;
   const absent = nodes.reduce((sum, { state, votes }) => sum + (state === 'absent' ? votes : 0), 0);
-  const missing = quorum.expectedVotes - quorum.totalVotes - absent - (qdeviceAway ? (quorum.witness?.votes ?? 0) : 0);
+  // A node counts the votes of the QDevice only while it gets them itself.
+  const lacksDevice = qdeviceAway || quorum.witness?.members.some(({ votes }) => !votes) === true;
+  const missing = quorum.expectedVotes - quorum.totalVotes - absent - (lacksDevice ? (quorum.witness?.votes ?? 0) : 0);
   const told = listLiveNodes(facts).flatMap(({ observation }) => valueOf(observation.partial)?.offline ?? []);
   const offline = [...new Set(told)];
   if (offline.length > 0 && (lacksVotes || missing + absent > 0)) {

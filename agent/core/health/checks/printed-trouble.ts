@@ -155,7 +155,12 @@ function reportEarlier(troubles: readonly PrintedTrouble[], current: readonly Pr
     over ? `An earlier output shows trouble that may be over: ${told}` : 'An earlier output differs in these lines.';
   const remedy =
     'Only the last output of each node counts for its state. To examine an earlier one, open it by itself.';
-  return [{ ...report({ check: rule.check, describe, remedy }, []), printed: troubles.map(quote) }];
+  return [
+    {
+      ...report({ check: rule.check, describe, remedy, ...(over === undefined && { impact: 'advice' }) }, []),
+      printed: troubles.map(quote),
+    },
+  ];
 }
 
 const ORDER = Object.keys(TOPICS) as Topic[];

@@ -13,6 +13,7 @@ import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
 import { askForNetwork, withFate, type Finding, type Remedy } from '../finding.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
+import { UNKNOWN_QDEVICE } from '../observation/partial-facts.ts';
 
 const SYMPTOM = { check: 'quorum', needs: ['engine'], isInHeadline: true } as const;
 
@@ -68,7 +69,9 @@ function checkQDevice(facts: Facts): Finding[] {
     node: nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`,
     text: CLIENT_STATES[client],
   }));
-  const names = lacking.length === qdevice.members.length ? [] : evidence.map(({ node }) => node);
+  // A side without quorum cannot tell whether the QDevice votes for the other side.
+  const isOneSide = facts.cluster.isPartial === true && !facts.cluster.quorum.quorate;
+  const names = lacking.length === qdevice.members.length && !isOneSide ? [] : evidence.map(({ node }) => node);
   const isOurs = isAgentCluster(facts);
   // corosync-qdevice-tool needs a running client.
   const remedy =
@@ -78,10 +81,10 @@ function checkQDevice(facts: Facts): Finding[] {
           command: 'journalctl -b -u corosync-qdevice -n 20',
         }
       : {
-          text: 'The QDevice server may be stopped or unreachable, or may reject the nodes.',
+          text: `${isOneSide ? 'After a split, the QDevice votes for only one side. Otherwise its' : 'The QDevice'} server may be stopped or unreachable, or may reject the nodes.`,
           command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
         };
-  const message = `The QDevice ${qdevice.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
+  const message = `${['The QDevice', qdevice.host === UNKNOWN_QDEVICE ? [] : qdevice.host].flat().join(' ')} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
   return [reportFault(QDEVICE_NO_VOTE, { message, nodes: names, subjects: ['QDevice'], evidence, remedy })];
 }
 

@@ -89,6 +89,7 @@ const STOPPED: TopicRule = {
     ...FENCING,
     ...ABSENT,
     'printed offline',
+    'printed remote-offline',
     'printed pending',
     'printed standby',
     'node-excluded',
@@ -140,6 +141,14 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
       `Unless that is on purpose, find the reason with "journalctl -b -u ${unit}", and correct it before you start the service.`,
     toldBy: SERVICE_DOWN,
   },
+  'lowered-votes': {
+    check: 'quorum',
+    describe: (named) =>
+      `Corosync expects fewer votes${on(named)} than in an earlier output: quorum was forced, or a node was removed.`,
+    remedy:
+      'If quorum was forced, make sure that the missing nodes run no workloads until they have rejoined. The expected votes then rise by themselves.',
+    toldBy: ['forced-quorum'],
+  },
   'no-quorum': {
     check: 'quorum',
     severity: 'error',
@@ -151,7 +160,8 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
   qdevice: {
     check: 'quorum',
     describe: () => 'The QDevice does not vote for every node.',
-    remedy: 'Check corosync-qdevice on the nodes, corosync-qnetd on its host, and TCP port 5403 between them.',
+    remedy:
+      'After a split, it votes for only one side. Otherwise check corosync-qdevice on the nodes, corosync-qnetd on its host, and TCP port 5403 between them.',
     toldBy: ['witness-no-vote'],
   },
   'missing-votes': {
@@ -190,6 +200,12 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     remedy: 'Resume HA when the maintenance is finished.',
     toldBy: ['ha-paused', 'all-resources-stopped', 'ha-disarmed'],
   },
+  'duplicate-node': {
+    check: 'configuration',
+    describe: ({ nodes }) => `Pacemaker lists ${listSome(nodes)} twice: as online, and as offline.`,
+    remedy:
+      'The node has probably had another node ID. Compare the IDs in "cibadmin --query --scope nodes" with "corosync-quorumtool -l", and delete the entry with the old one.',
+  },
   unclean: {
     check: 'recovery',
     scope: 'node',
@@ -218,6 +234,15 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     remedy: 'Check that the host is powered on, and that Corosync and Pacemaker are running there.',
     toldBy: [...ABSENT, 'printed mutual-absence'],
     dueTo: ['no-quorum', 'no-dc'],
+  },
+  'remote-offline': {
+    check: 'workloads',
+    describe: ({ nodes }) =>
+      `Pacemaker has no connection to the remote ${nodes.length === 1 ? 'node' : 'nodes'} ${listSome(nodes)}.`,
+    remedy:
+      'Check that pacemaker_remote is running there, that TCP port 3121 is open, and that /etc/pacemaker/authkey is the same as on the cluster nodes.',
+    toldBy: ['remote-node-lost'],
+    dueTo: [...HALTED],
   },
   pending: {
     check: 'recovery',

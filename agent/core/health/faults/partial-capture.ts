@@ -33,9 +33,12 @@ export function describeUnknownQuorum({ cluster, nodes, partitions }: Facts): Oc
   const unseen = namesOf(nodes.filter(({ role }) => role === 'unknown'));
   const isNamed = cluster.unnamedVotes === undefined && unseen.length > 0;
   const others = unseen.length === nodes.length ? 'the cluster' : isNamed ? listed(unseen) : 'the other nodes';
+  const { expectedVotes, quorum, totalVotes } = cluster.quorum;
+  const areEnough = !cluster.lacksVotes && expectedVotes - totalVotes >= quorum;
   return {
     message: `The files do not show the state of ${others}.`,
-    ...(partitions.length > 0 && { detail: 'Other nodes may have quorum among themselves.' }),
+    ...(partitions.length > 0 &&
+      areEnough && { detail: 'The missing votes are enough for a quorum without these nodes.' }),
     remedy: askForStatus(others === 'the cluster' ? undefined : others),
   };
 }

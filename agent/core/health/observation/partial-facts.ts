@@ -8,6 +8,8 @@ export const STAND_IN_ID = 0xf0000000;
 
 /** Stands for the name of a host that has none in the text. */
 export const UNNAMED_NODE = 'the node';
+/** Stands for the address of a QDevice that only a table of members shows. */
+export const UNKNOWN_QDEVICE = '(address unknown)';
 
 export const isStandInId = (nodeId: number): boolean => nodeId >= STAND_IN_ID;
 

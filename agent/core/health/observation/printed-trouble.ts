@@ -3,6 +3,7 @@
 export type Topic =
   | 'no-quorum'
   | 'missing-votes'
+  | 'lowered-votes'
   | 'qdevice'
   | 'link'
   | 'loopback'
@@ -19,6 +20,8 @@ export type Topic =
   | 'fencing'
   | 'fenced'
   | 'offline'
+  | 'remote-offline'
+  | 'duplicate-node'
   | 'pending'
   | 'standby'
   | 'node-maintenance'

@@ -38,7 +38,11 @@ function rate(check: Check, problems: readonly Problem[], { facts, health }: Sho
   const faults = problems.filter(({ tone }) => tone !== 'quiet');
   const notes = problems.length === 0 ? '' : counted(problems.length, 'note');
   if (!facts.reporter.isLive) return ['unknown', 'Unknown'] as const;
-  if (faults.some(({ tone }) => tone === 'bad')) return ['error', 'Failed'] as const;
+  const isBad = faults.some(({ tone }) => tone === 'bad');
+  // A part of the state cannot answer the question of a check, so its row only counts.
+  const shown = facts.isPartial ? faults.filter(({ finding }) => finding.impact !== 'unknown') : [];
+  if (shown.length > 0) return [isBad ? 'error' : 'warning', counted(shown.length, 'finding')] as const;
+  if (isBad) return ['error', 'Failed'] as const;
   if (answer === 'no' || faults.some(({ isFailure }) => isFailure)) return ['warning', 'Impaired'] as const;
   if (faults.some(({ finding }) => finding.impact === 'off')) return ['warning', 'Off'] as const;
   if (faults.some(({ finding }) => finding.impact !== 'unknown'))

@@ -156,13 +156,14 @@ export function describeHarm(found: Finding, cluster: ShownCluster): string | nu
   if (isAllOff && protectedIds.length > 0)
     return `${listNames(protectedIds)} would not be restarted on another node after a failure.`;
   if (impact !== 'redundancy' && impact !== 'service') return null;
+  // The sentences below follow from the kind of a fault. A paste lacks the constraints and settings that decide whether they are true.
+  if (cluster.facts.isPartial && check !== 'quorum' && check !== 'reboot') return null;
   switch (check) {
     case 'quorum':
       return describeQuorumRisk(found, cluster);
     case 'configuration':
       return describeConfigurationRisk(found, cluster);
     case 'workloads':
-      if (cluster.facts.isPartial && fault === 'fencing-failed') return null;
       return impact === 'service' ? 'A workload may be unavailable.' : 'A workload has lost its redundancy.';
     case 'recovery':
       return `${protectedIds.length === 0 ? 'A workload' : listNames(protectedIds)} may stay down after a node failure.`;

@@ -61,7 +61,6 @@ export const QUORUM: Grammar = {
     toField('Nodeid Votes(?: Qdevice)? Name', 3, { ...BEGINS, opens: 'members' }),
     {
       pattern: String.raw`(?:0x0+|0) (?<votes>\d+) Qdevice(?: \(votes \d+\))?`,
-      below: 'members',
       trouble: ({ votes }) => (votes === '0' ? 'qdevice' : undefined),
     },
     {
@@ -127,5 +126,5 @@ export const QDEVICE: Grammar = {
     },
     { pattern: String.raw`(?:${QDEVICE_FIELDS})(?: \d+)?:.*|\d+ Node ID = .*`, isUnused: true },
   ],
-  content: /(?!)/,
+  content: /^State: /m,
 };

@@ -27,7 +27,7 @@ export interface LineForm {
   /** Unless it means trouble, the line gives no fact, and is listed as not used. */
   readonly isUnused?: true;
   /** The groups `resource`, `node` and `names` say what the trouble is about. `above` has the last `clone` and `host` of earlier lines. */
-  readonly trouble?: Topic | ((groups: Groups, above: Groups) => Topic | undefined);
+  readonly trouble?: Topic | ((groups: Groups, above: Groups, text: string) => Topic | undefined);
   /** The subject of the trouble, where the line names none. */
   readonly subject?: string;
   /** The trouble is also about the last clone or host that an earlier line has named. */
@@ -55,6 +55,8 @@ export interface Grammar {
   readonly content?: RegExp;
   /** Finds the trouble that only several lines show together. */
   readonly findTrouble?: (lines: readonly ReadLine[], isFragment: boolean) => Trouble[];
+  /** Corrects the trouble of single lines that another line gives a different meaning. */
+  readonly reviseTrouble?: (troubles: readonly Trouble[], lines: readonly ReadLine[]) => Trouble[];
 }
 
 export const DATE = String.raw`(?<date>\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})`;

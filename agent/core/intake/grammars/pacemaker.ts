@@ -67,10 +67,10 @@ const SUMMARY_FORMS: readonly LineForm[] = [
   { pattern: String.raw`(?=\S)`, isOpen: true, isFallback: true, below: 'warnings', trouble: 'message' },
 ];
 
-const rateNode = ({ state = '' }: Groups) =>
+const rateNode = ({ kind, state = '' }: Groups) =>
   pickTopic(state, {
     unclean: /UNCLEAN/,
-    offline: /^offline/i,
+    [kind === undefined ? 'offline' : 'remote-offline']: /^offline/i,
     pending: /pending/,
     standby: /standby/i,
     'node-maintenance': /maintenance/i,
@@ -180,8 +180,10 @@ const REST_FORMS: readonly LineForm[] = [
     isOpen: true,
     end: String.raw`(?:(?:completed|last-failed)='[^']*'|at \d{4}-\S+ \d\S+(?: [+-]\d\S+)?)(?: \(a later attempt [^()]*\))?`,
     begins: true,
-    trouble: ({ state, toolAction }) =>
-      state !== 'successful' ? 'fencing' : toolAction === 'unfencing' ? undefined : 'fenced',
+    trouble({ state, toolAction }, _, text) {
+      if (state !== 'successful' && !/a later attempt/i.test(text)) return 'fencing';
+      return toolAction === 'unfencing' && state === 'successful' ? undefined : 'fenced';
+    },
   },
   { ...REST, pattern: String.raw`${LINES.BAN}(?: \(\S+\))?` },
   {
@@ -221,6 +223,19 @@ function findUnpromoted(lines: readonly ReadLine[]): Trouble[] {
   });
 }
 
+/** A node that has had another ID keeps its old entry. That entry says nothing about the node. */
+function rateDuplicates(troubles: readonly Trouble[], lines: readonly ReadLine[]): Trouble[] {
+  const online = lines.flatMap(({ form, groups: { names, node, state = '' } }) =>
+    form.opens === 'nodes' && /^online/i.test(state) ? LINES.listNames(names ?? node) : [],
+  );
+  const isDuplicate = ({ line, nodes, topic }: Trouble): boolean =>
+    (topic === 'offline' || topic === 'unclean') &&
+    /offline/i.test(line) &&
+    nodes.length > 0 &&
+    nodes.every((name) => online.includes(name));
+  return troubles.map((trouble) => (isDuplicate(trouble) ? { ...trouble, topic: 'duplicate-node' } : trouble));
+}
+
 export const PACEMAKER: Grammar = {
   kind: 'pacemaker',
   tool: 'Pacemaker',
@@ -229,4 +244,5 @@ export const PACEMAKER: Grammar = {
   content:
     /Current DC: |Online: ?\[|Node:? .*: online|\((?:ocf|stonith|systemd|lsb|service):|(?:Masters|Promoted|Started): ?\[/,
   findTrouble: findUnpromoted,
+  reviseTrouble: rateDuplicates,
 };

@@ -174,6 +174,19 @@ export const MESSAGES: Grammar = {
       isUnused: true,
     },
     {
+      pattern: String.raw`corosync-qdevice-tool: Can't connect to QDevice socket \(is QDevice running\?\): (?:No such file or directory|Connection refused)`,
+      begins: true,
+      trouble: 'service-down',
+      subject: 'corosync-qdevice',
+    },
+    // ssh, the shell and apt print these between the outputs.
+    {
+      pattern: '(?:Warning: Permanently added|WARNING: apt does not have|warning: (?:setlocale|Setting locale))',
+      isOpen: true,
+      begins: true,
+      isUnused: true,
+    },
+    {
       pattern: String.raw`(?:TASK ERROR: |Error: )?cluster not ready - no quorum\?(?: \(500\))?`,
       begins: true,
       trouble: 'no-quorum',

@@ -14,8 +14,10 @@ export function listRunning({ kind, text }: ToolOutput): Daemon[] {
   // crm_mon prints the state of Pacemaker's daemons even if they do not answer.
   if (kind === 'pacemaker') return /Current DC|Online|\(\w+:|^</.test(text) ? ['corosync', 'pacemakerd'] : [];
   if (kind === 'ha' || kind === 'guests' || kind === 'storages' || kind === 'standalone') return ['pmxcfs'];
-  const { daemon = null, state } = kind === 'unit' ? readUnitStatus(text) : {};
-  return daemon !== null && state === 'active' ? [daemon] : [];
+  const { daemon = null, name, state } = kind === 'unit' ? readUnitStatus(text) : {};
+  if (state !== 'active') return [];
+  // The QDevice client exits with Corosync.
+  return name === 'corosync-qdevice' ? ['corosync'] : daemon === null ? [] : [daemon];
 }
 
 function readQuorate({ kind, text }: ToolOutput): boolean | null {

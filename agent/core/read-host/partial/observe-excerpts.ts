@@ -279,7 +279,10 @@ export function observeExcerpts(excerpts: readonly Excerpt[], nowMs: number): Re
     const troubles = [...cluster.troubles, ...(index === 0 ? unnamed : [])];
     return cluster.hosts.map((host) => withTroubles(host, troubles));
   });
-  if (hosts.length === 0) return err(notes[0] ?? 'The files have no status of a node.');
+  if (hosts.length === 0)
+    return err(
+      notes[0] ?? 'The files have no status of a node. Add the output of "corosync-quorumtool -s" or "pvecm status".',
+    );
   if (free.some(({ text }) => !files.has(text)))
     notes.push('A copy of corosync.conf is not used, because it is older, incomplete or of another cluster.');
   const date =

@@ -3,7 +3,7 @@ import { familyOf } from '../../conf/address.ts';
 import { isOldDialect, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { shortName, toMembers } from '../../health/observation/configured-cluster.ts';
 import { valueOf } from '../../health/observation/observation.ts';
-import type { PartialFacts } from '../../health/observation/partial-facts.ts';
+import { UNKNOWN_QDEVICE, type PartialFacts } from '../../health/observation/partial-facts.ts';
 import type { Major } from '../../health/observation/versions.ts';
 import { nodeId } from '../../totem/ids.ts';
 import { readNetwork } from '../full-check/network-questions.ts';
@@ -51,7 +51,7 @@ function findDevice(conf: CorosyncConf | null, hosts: readonly ReadHost[]): Coro
     ({ quorumText }) => /^(?:0x0+|0)\s+(\d+)\s+Qdevice(?: \(votes (\d+)\))?/m.exec(quorumText) ?? [],
   );
   if (conf?.quorum.device) return conf.quorum.device;
-  return most === '0' ? null : { host: '(address unknown)', port: 0, algorithm: '', votes: Number(most) };
+  return most === '0' ? null : { host: UNKNOWN_QDEVICE, port: 0, algorithm: '', votes: Number(most) };
 }
 
 function readSettings(host: ReadHost, cluster: Cluster, conf: CorosyncConf | null) {

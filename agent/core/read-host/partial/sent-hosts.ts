@@ -82,6 +82,8 @@ function findHostName({ host, kind, text }: ToolOutput, all: readonly ToolOutput
 /** All members of a partition print the same. */
 export const isOfCluster = ({ kind }: ToolOutput): boolean => kind === 'ha' || kind === 'pacemaker' || kind === 'cib';
 
+const hasVotes = ({ kind, text }: ToolOutput): boolean => kind === 'quorum' && /^(?:Quorate|Total votes):/m.test(text);
+
 const toHost = (outputs: ToolOutput[]): SentHost => ({
   source: 'status output',
   hostname: null,
@@ -150,7 +152,10 @@ export function listSentHosts(excerpts: readonly Excerpt[]) {
       const stopped = findStopped(output);
       const isOther = (host: SentHost): boolean =>
         host.hostname === null && stopped !== null && host.outputs.flatMap(listRunning).includes(stopped);
-      const match = findHost(hosts, found, output.host !== null);
+      // People quote the parts of one status separately.
+      const isRest =
+        output.kind === 'quorum' && found.localId === null && !hosts.some((host) => host.outputs.some(hasVotes));
+      const match = findHost(hosts, found, output.host !== null || isRest);
       const host = match === undefined || isOther(match) ? found : match;
       if (host === found) hosts.push(host);
       host.hostname ??= found.hostname;

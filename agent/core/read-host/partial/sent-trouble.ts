@@ -52,6 +52,26 @@ function compareConfigVersions(hosts: readonly TroubledHost[]): PrintedTrouble[]
   return areEqual ? [] : told.map((own) => ({ ...own, topic: 'config-versions', tool: 'pvecm' }));
 }
 
+function findLoweredVotes({
+  host: { earlier, outputs, quorumText },
+  isOutdated,
+  name,
+}: TroubledHost): PrintedTrouble[] {
+  const readExpected = (text: string): number => Number(fieldOf(text, 'Expected votes') ?? 0);
+  const now = readExpected(quorumText);
+  const before = Math.max(
+    0,
+    ...[...earlier, ...outputs].map(({ kind, text }) => (kind === 'quorum' ? readExpected(text) : 0)),
+  );
+  if (isOutdated || now === 0 || now >= before) return [];
+  return [before, now].map((votes) => ({
+    topic: 'lowered-votes',
+    tool: 'Corosync',
+    line: `Expected votes: ${votes}`,
+    nodes: name === null ? [] : [name],
+  }));
+}
+
 const listAbsences = ({ pacemaker }: ReadHost): PrintedTrouble[] =>
   pacemaker?.output.troubles.filter(
     ({ line, topic }) => (topic === 'offline' || topic === 'unclean') && /offline/i.test(line),
@@ -74,6 +94,7 @@ function findMutualAbsence(hosts: readonly TroubledHost[]): PrintedTrouble[] {
 
 export const listSentTrouble = (hosts: readonly TroubledHost[]): PrintedTrouble[] => [
   ...hosts.flatMap(listPrinted),
+  ...hosts.flatMap(findLoweredVotes),
   ...compareConfigVersions(hosts),
   ...findMutualAbsence(hosts),
 ];
