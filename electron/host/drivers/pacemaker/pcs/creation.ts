@@ -25,6 +25,15 @@ const ONLINE_MS = 180_000;
 /** With `pcs cluster setup --enable`, a reboot could start the file of pcs instead of the drawn one. */
 const ENABLE = { id: 'enable', title: 'Start the cluster at boot', command: 'systemctl enable corosync pacemaker' };
 
+const STICKINESS = 'crm_attribute --type rsc_defaults --name resource-stickiness';
+/** RHEL 9 has the same default. Without it, running resources move whenever a node returns or a fence device starts. */
+const KEEP_IN_PLACE = {
+  id: 'stickiness',
+  title: 'Keep running resources on their nodes',
+  command: `${STICKINESS} --update 1`,
+  script: `${STICKINESS} --query >/dev/null 2>&1 || ${STICKINESS} --update 1`,
+};
+
 /** pcs refuses a host with the example cluster of Debian's packages. `--force` would destroy any other cluster too. */
 function listClearSteps({ enabled, host, name, node, running }: FoundingHost): HostStep[] {
   const start = `systemctl start ${quoteAll(running)}`;
@@ -148,8 +157,8 @@ export const planPcsCreation: Features['creation'] = async (_context, design) =>
     joins: [],
     lastSteps: fencing.configure,
   } as const;
-  const online = waitForPacemaker(leader, names);
-  if (isRunning) return { ...shared, checks: fencing.checks, steps: [...fencing.prepare, online] };
+  const online = [waitForPacemaker(leader, names), scriptOnEach([leader.host], KEEP_IN_PLACE)];
+  if (isRunning) return { ...shared, checks: fencing.checks, steps: [...fencing.prepare, ...online] };
 
   const trust = planTrust({ isFounding: true, members: [leader], joining: others });
   const taken = failOn(
@@ -173,7 +182,7 @@ export const planPcsCreation: Features['creation'] = async (_context, design) =>
       ...founding.flatMap(listClearSteps),
       ...trust.steps,
       ...listSetupSteps(design, leader, founding),
-      online,
+      ...online,
     ],
   };
 };
