@@ -284,7 +284,7 @@ function findPastFailures(cluster: PacemakerCluster): Finding[] {
   const steps = names.map((node) =>
     clusterStep(
       cluster,
-      `Clear the fencing history of ${node}`,
+      `Clear the failed attempts to fence ${node} from the history`,
       `pcs stonith history cleanup ${quote(node)}`,
       `stonith_admin --cleanup --history ${quote(node)}`,
     ),

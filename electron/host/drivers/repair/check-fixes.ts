@@ -18,6 +18,7 @@ import {
 } from '../../../../agent/core/health/fix-outcome.ts';
 import { hasRefusedLogin } from '../../../../agent/core/read-host/observation/outcomes.ts';
 import { throwIfCancelled } from '../../../../agent/core/procedure.ts';
+import { confirmsFencing } from '../../../../agent/core/repair/signs-of-life.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { HostFacts } from '../../../../agent/core/health/cluster/facts.ts';
 import { withFullStop } from '../../../../agent/core/typography.ts';
@@ -34,6 +35,14 @@ const PARTIAL_MS = 20_000;
 
 /** A fix that takes longer waits for the cluster, and must not block the next repair meanwhile. */
 const SLOW_MS = 10_000;
+
+/** A fencing is confirmed by hand because its device has failed. That shows only afterwards, and has its own fix. */
+const AFTER_CONFIRMATION = new Set<Finding['fault']>([
+  'last-fencing-failed',
+  'fence-device-failed',
+  'fence-login-failed',
+  'node-unfenceable',
+]);
 
 const NOT_TESTED =
   'The login was not tested again, because fail2ban bans a node after five refusals in ten minutes. The app repeats the test by itself within that time.';
@@ -80,6 +89,8 @@ interface AwaitedFixes {
   readonly isPartial: boolean;
   readonly timeoutMs: number;
   onSlow(): void;
+  /** Gets each new reason for the wait. */
+  onWaiting(reason: string): void;
 }
 
 function describeOutcome(outcome: FixOutcome): string[] {
@@ -97,13 +108,13 @@ export async function waitForFixes(
   signal: AbortSignal,
 ): Promise<{ readonly hasWorked: boolean; readonly sentences: readonly string[] }> {
   const targets = awaited.fixed.map(toFixTarget);
-  const describe = (fresh: FreshFacts, keys: readonly string[], some: readonly FixTarget[] = targets): string[] => [
-    ...new Set(
-      some.flatMap((target) =>
-        describeOutcome(evaluateFix(target, fresh, (found) => keys.includes(findingKey(found)))),
-      ),
-    ),
+  const describe = (fresh: FreshFacts, isKnown?: (found: Finding) => boolean, some = targets): string[] => [
+    ...new Set(some.flatMap((target) => describeOutcome(evaluateFix(target, fresh, isKnown)))),
   ];
+  const isOther = (found: Finding): boolean =>
+    awaited.otherKeys.includes(findingKey(found)) ||
+    (awaited.fixed.some(confirmsFencing) && AFTER_CONFIRMATION.has(found.fault));
+  let reason = '';
   const startedMs = performance.now();
   let completeReadings = 0;
   let hasPassed = false;
@@ -122,17 +133,14 @@ export async function waitForFixes(
         checkup: awaited.needsCheckup ? await checkups.run(clusterId, { ignoresOperation: true }) : null,
       };
       const isExcused = awaited.isPartial && waitedMs >= PARTIAL_MS;
-      failures = describe(
-        fresh,
-        awaited.otherKeys,
-        isExcused ? targets.map((target) => ({ ...target, check: null })) : targets,
-      );
+      failures = describe(fresh, isOther, isExcused ? targets.map((target) => ({ ...target, check: null })) : targets);
       if (relapses.hasRelapsed(assessment)) return { hasWorked: false, sentences: failures };
-      if (failures.length === 0 && hasPassed) return { hasWorked: true, sentences: describe(fresh, []) };
+      if (failures.length === 0 && hasPassed) return { hasWorked: true, sentences: describe(fresh) };
     } catch (error) {
       failures = [messageOf(error)];
     }
     hasPassed = failures.length === 0;
+    if (failures[0] !== undefined && failures[0] !== reason) awaited.onWaiting((reason = failures[0]));
     if (!hasPassed && waitedMs >= awaited.timeoutMs) return { hasWorked: false, sentences: failures };
     await sleep(hasPassed || awaited.needsCheckup ? HOLD_MS : pollDelayMs(waitedMs * 3));
   }

@@ -136,8 +136,9 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
     where: listed([...new Set(steps.map(({ where }) => where))]),
     command: null,
     commits: true,
-    async run() {
-      const { hasWorked, sentences } = await waitForFixes(context, clusterId, awaited, signal);
+    async run({ log }) {
+      const onWaiting = (reason: string): void => log(`Waiting: ${reason}`);
+      const { hasWorked, sentences } = await waitForFixes(context, clusterId, { ...awaited, onWaiting }, signal);
       others = sentences;
       if (hasWorked) return;
       const printed =
