@@ -10,7 +10,13 @@ import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuratio
 import type { Constraints } from '../health/observation/pacemaker-facts.ts';
 import { readConstraints, readExclusions } from './constraints.ts';
 import { readFloatingChoices } from './resource-parameters.ts';
-import { listWithoutMonitor, readDisabledMonitors, readLimits, readSwitches } from './switches.ts';
+import {
+  hasDefaultStickiness,
+  listWithoutMonitor,
+  readDisabledMonitors,
+  readLimits,
+  readSwitches,
+} from './switches.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The copy of the configuration that Pacemaker keeps on the disk of every node. */
@@ -94,6 +100,7 @@ export function summarizeCib(text: string): CibSummary {
       disabledMonitors: readDisabledMonitors(root),
       withoutMonitor: listWithoutMonitor(root),
       switches: readSwitches(root),
+      ...(hasDefaultStickiness(root) && { isSticky: true }),
       limits: readLimits(root, configuration.properties),
       remoteAddresses: Object.fromEntries(
         configuration.primitives

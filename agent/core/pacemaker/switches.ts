@@ -37,6 +37,12 @@ export function readSwitches(cib: Element): Switch[] {
   ];
 }
 
+/** Without it, Pacemaker balances the number of resources on the nodes whenever one starts or stops. */
+export const hasDefaultStickiness = (cib: Element): boolean =>
+  childrenOf(childOf(cib, 'configuration'), 'rsc_defaults').some((defaults) =>
+    /^\+?(?:0*[1-9]|INFINITY)/i.test(pairsIn(defaults, 'meta_attributes').get('resource-stickiness') ?? ''),
+  );
+
 /** "pcs resource unmanage --monitor" disables them all. One that is disabled beside an enabled one is a deliberate choice. */
 export function readDisabledMonitors(cib: Element): NonNullable<CibSettings['disabledMonitors']> {
   const resources = childOf(childOf(cib, 'configuration'), 'resources');

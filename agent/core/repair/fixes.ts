@@ -1,4 +1,5 @@
 /** Adds the steps of the findings to a plan. The rule that finds a fault builds them; this file only selects and orders them. */
+import { findPacemaker } from '../health/cluster/pacemaker.ts';
 import { entryOf } from '../health/faults/catalogue.ts';
 import {
   findingKey,
@@ -71,6 +72,18 @@ const withoutSharedFixes = (selected: readonly Finding[]): Finding[] =>
       (other, at) => includesFix(other, found) && (at < index || (mayWait && !includesFix(found, other))),
     );
   });
+
+/** Any resource that starts or stops changes the balance of the nodes, even a fence device. */
+function warnOfMoves(running: readonly Finding[], { assessment }: ClusterEvidence): string[] {
+  const { cib, workloads = [] } = findPacemaker(assessment.facts) ?? {};
+  const mayMove = workloads.some(({ isClone, isFenceDevice, nodes }) => !isClone && !isFenceDevice && nodes.length > 0);
+  const isAsked = running.some(({ remedy }) => remedy?.confirmation !== undefined);
+  return mayMove && !isAsked && cib !== undefined && cib.options.isSticky !== true && running.some(isEffect)
+    ? [
+        'The cluster has no default resource-stickiness, so Pacemaker may then restart running resources on other nodes.',
+      ]
+    : [];
+}
 
 /** `isSelected`: missing where Repair cannot run the steps. */
 export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
@@ -180,6 +193,7 @@ export function withFixes(
           .map((reason) => `The rest of the repair cannot run yet: ${reason}`),
     warnings: [
       ...(keepsPlan ? plan.warnings : []),
+      ...warnOfMoves(running, evidence),
       ...running.flatMap(({ remedy }) =>
         remedy?.isTemporary === true ? `"${remedy.steps?.[0]?.title}" does not last across a reboot.` : [],
       ),

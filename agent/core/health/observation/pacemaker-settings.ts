@@ -33,6 +33,8 @@ export interface Limits {
 export interface CibSettings {
   readonly limits?: Limits;
   readonly switches?: readonly Switch[];
+  /** The resource defaults have a positive resource-stickiness. */
+  readonly isSticky?: true;
   /** The resources whose monitor operations are all disabled, with the ids of these. */
   readonly disabledMonitors?: readonly { readonly resource: string; readonly operations: readonly string[] }[];
   /** The resources without an enabled, recurring monitor operation. A promoted instance needs one of its own. */
