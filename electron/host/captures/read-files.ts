@@ -52,7 +52,10 @@ export async function readCaptureFiles(
   if (excerpts.length > 0 || (earlier.length > 0 && confs.length > 0))
     return readPartial([...earlier, ...excerpts, ...confs]);
   const name = visibleLine(files[0]?.name ?? '');
-  throw new Error(reasons[0] ?? `${name} is not a capture. Use the output of the capture script.`);
+  throw new Error(
+    reasons[0] ??
+      `${name} is not a capture, and has no status of a cluster. Use the unedited output of "pcs status", "pvecm status" or the capture script.`,
+  );
 }
 
 const NO_ANSWERS = new Map<never, never>();

@@ -38,7 +38,7 @@ export function describeUnknownQuorum({ cluster, nodes, partitions }: Facts): Oc
   return {
     message: `The files do not show the state of ${others}.`,
     ...(partitions.length > 0 &&
-      areEnough && { detail: 'The missing votes are enough for a quorum without these nodes.' }),
+      areEnough && { detail: 'The missing votes are enough for a quorum in another partition.' }),
     remedy: askForStatus(others === 'the cluster' ? undefined : others),
   };
 }

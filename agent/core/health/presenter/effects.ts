@@ -33,7 +33,7 @@ function listProtected({ workloads = [] }: Finding, cluster: ShownCluster): stri
 }
 
 function describeDataRisk({ fault }: Finding, cluster: ShownCluster): string {
-  if (fault === 'running-twice') return 'Both copies can write to the same data.';
+  if (fault === 'running-twice') return 'The copies can write to the same data, or use the same address.';
   if (fault !== 'split-brain') return 'Data can be corrupted or lost.';
   const running = listRunning([], cluster);
   const start = `Each partition can start its own copy of ${running.length === 0 ? 'a workload' : listNames(running)}.`;
