@@ -96,6 +96,14 @@ function listEffects(
   return [...ofResources, ...fenced.map((node): HaEffect => ({ resource: node, when, node, kind: 'fences' }))];
 }
 
+/** The simulation keeps the failures that ban a resource from the node. The node forgets them when Pacemaker stops. */
+const listRetries = ({ pacemaker }: Scene, last: PacemakerStatus, to: string): HaEffect[] =>
+  (pacemaker?.status.exhausted ?? []).flatMap(({ node: failed, resource }): HaEffect | [] => {
+    const { isClone, isFenceDevice, nodes: [node] = [] } = findIn(last, resource) ?? {};
+    const mayMove = failed === to && node !== undefined && !isClone && !isFenceDevice;
+    return mayMove ? { resource, when: 'end', kind: 'retries', node, to } : [];
+  });
+
 /** The simulation takes every start for a success, and names only one of several equal nodes. The forecast knows better. */
 function withForecast(effect: HaEffect, predictions: readonly ResourcePrediction[]): HaEffect {
   const prediction =
@@ -148,6 +156,7 @@ export function readStandbyForecast(
     const effects = [
       ...listEffects([first, transition, between], 'begin', own.name).map((effect) => withForecast(effect, resources)),
       ...listEffects([between, transitionAt(3), last], 'end', own.name),
+      ...listRetries(scene, last, own.name),
     ]
       .map((effect) => withRestartCheck(effect, scene))
       .map((effect) => ({

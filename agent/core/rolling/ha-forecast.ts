@@ -7,12 +7,13 @@ export interface HaEffect {
   readonly when: 'begin' | 'end';
   /**
    * `migrates` is live, and `moves` is a stop and a start. `stops`: no copy is left. `switches`: another copy is promoted. `demotes`:
-   * none is. `stays`: HA leaves it on the node in standby.
+   * none is. `stays`: HA leaves it on the node in standby. `retries`: it may move to a node whose failures a reboot has cleared.
    */
   readonly kind:
     | 'migrates'
     | 'moves'
     | 'restarts'
+    | 'retries'
     | 'stops'
     | 'starts'
     | 'copy-stops'
@@ -66,6 +67,7 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
         ? `shuts ${resource} down on ${node}, and boots it on ${to}`
         : `stops ${resource} on ${node}, and starts it on ${to}`,
     restarts: `restarts ${resource} on ${node}`,
+    retries: `may stop ${resource} on ${node} and try it on ${to} again, because a reboot clears its failures there`,
     stops: node === inTurn ? `stops ${resource} because no other node can run it` : `stops ${resource} on ${node}`,
     starts: `starts ${resource} on ${node}`,
     'copy-stops': `stops the instance of ${resource} on ${node}`,

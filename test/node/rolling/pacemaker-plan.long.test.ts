@@ -126,6 +126,17 @@ describe(
       assert.match(unread.steps[0] ?? '', /That may fail\. It is unknown whether db2 has ocf:heartbeat:apache/);
     });
 
+    test('a service that has failed on the node is a question, because the reboot clears that failure', async () => {
+      const failed = { 'fail-count-web#start_0': 1_000_000 };
+      await form({ resources: primitive('web', 'apache'), constraints: likes('web', 'host1') });
+      const cib = readFileSync(file, 'utf8');
+      writeFileSync(file, cib.replace(/<transient_attributes id="1">/, `$&${pairs('instance_attributes', failed)}`));
+      await shell(`crm_simulate -x ${file} -S -O ${file}.next && mv ${file}.next ${file}`);
+      const { questions, steps } = await plan();
+      assert.deepEqual(questions, ['web pve1: shut-down skip-node']);
+      assert.match(steps.join(), /HA may stop web on pve2 and try it on pve1 again/);
+    });
+
     test('a machine that makes room on the other node is a question', async () => {
       const sized = (priority: number): string =>
         meta({ 'allow-migrate': 'true', priority }) + pairs('utilization', { memory: 6 });
