@@ -282,12 +282,15 @@ function describeNode(
   // A node's own words end with its advice, such as to start its engine.
   const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;
   const trouble = troubleOf(node, own, cause);
+  // Another node may run with other addresses for this one.
+  const local = state === 'member' ? own?.status.members.find((member) => member.local) : undefined;
+  const addresses = node.addresses.map((listed) => local?.addresses.find(({ link }) => link === listed.link) ?? listed);
   const { ports, status = { state: 'unknown' } } = facts.cluster.nodes.find((known) => known.nodeId === nodeId) ?? {};
   return {
     nodeId,
     name,
     votes,
-    addresses: node.addresses.map((address) => withInterface(address, own)),
+    addresses: addresses.map((address) => withInterface(address, own)),
     state,
     ...(state === 'absent' && left && { left }),
     status,
