@@ -56,7 +56,7 @@ export function forecastHa({ absent, keeper, removed }: Outcome, { hosts, kind }
         stranded.length === 0
           ? []
           : [
-              `About two minutes after quorum returns, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that is still running there would then run twice and corrupt its disks.`,
+              `Two to three minutes after quorum returns, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that is still running there would then run twice and corrupt its disks.`,
             ],
     };
   }

@@ -4,7 +4,7 @@ import { isOrAre } from '../../counted.ts';
 import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { listLiveNodes, listProxmoxNodes } from '../cluster/live-nodes.ts';
-import { NODE_STATES } from '../cluster/node-state.ts';
+import { isLockedOut, NODE_STATES } from '../cluster/node-state.ts';
 import { staysDisarmed } from '../cluster/proxmox-ha.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
@@ -95,9 +95,13 @@ function adviseOn(group: readonly NodeFacts[], facts: Facts): Partial<Occurrence
   if (group[0]?.status.state === 'cut-off') return explainCut(facts, namesOf(group));
   const hosts = group.length === 1 ? 'the host is' : 'the hosts are';
   const logs = `${group.length === 1 ? 'its' : 'their'} logs`;
+  const lacksLogin = ({ nodeId }: NodeFacts): boolean =>
+    isLockedOut(facts.nodes.find((node) => node.nodeId === nodeId)?.entry);
   const text = group.every(({ isOn }) => isOn)
     ? `Check ${logs} for the reason, and then start the cluster services there.`
-    : `Check that ${hosts} powered on, and check ${logs}.`;
+    : group.every(lacksLogin)
+      ? 'Connect to it under Hosts, which shows the reason. A host that was reinstalled has a new host key.'
+      : `Check that ${hosts} powered on, and check ${logs}.`;
   const off = group.filter(isDead);
   return {
     remedy: {

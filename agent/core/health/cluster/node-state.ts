@@ -142,8 +142,13 @@ function findOwnCause(node: AssessedNode): NodeFinding | undefined {
   return first?.part === 'engine' || first?.part === 'ring' ? first : undefined;
 }
 
+/** The host has another key, as after a reinstallation, or it asks for a password or refuses the login. */
+export const isLockedOut = (entry: AssessedNode['entry']): boolean =>
+  entry?.contact === 'unknown' && entry.responds === true;
+
 function whyUnreachable({ entry }: AssessedNode, { primary }: Scene<Reporter>): string | null {
   if (entry?.lostAtMs !== undefined) return entry.responds === true ? 'SSH refused.' : 'SSH is not responding.';
+  if (isLockedOut(entry)) return 'The host responds, but the app is not logged in.';
   if (entry?.contact !== 'connected' || entry.hasNoAgent !== true) return null;
   return hasAgent(primary.observation)
     ? 'SSH works, but the agent on the host is not responding.'
