@@ -1,5 +1,6 @@
 /** Finds the form of a line, however it was copied: with another bullet, spacing or letter case, with a remark, or wrapped. Pure. */
 import type { LineForm, ReadLine } from './grammars/grammar.ts';
+import { findStoppedDaemon } from './known-errors.ts';
 
 interface Matcher {
   readonly form: LineForm;
@@ -150,6 +151,8 @@ export interface Matching {
   readonly isOther: (line: string) => boolean;
 }
 
+const LOG_TIME = /^\s*\S+ +\d\d? \d\d:\d\d:\d\d /;
+
 /** `last`: the index of the last line that it has taken. */
 export function matchLine(
   { isOther, lines, wrapping }: Matching,
@@ -167,7 +170,11 @@ export function matchLine(
     const line = tidy(lines[next] ?? '');
     if (line === '') continue;
     const isMessage = findMatcher(line, fallback) !== null && !mayWrap(lines[next - 1] ?? '', line, wrapping);
-    if (isMessage || standsAlone(line)) break;
+    // A daemon logs the same errors that a command prints.
+    const isLogged =
+      LOG_TIME.test(lines[at] ?? '') && !LOG_TIME.test(line) && mayWrap(lines[next - 1] ?? '', line, wrapping);
+    if (isMessage || (standsAlone(line) && !(isLogged && findStoppedDaemon(line.replace(BULLET, '')) !== undefined)))
+      break;
     indexes.push(next);
   }
   const pieces = indexes.map((index) => lines[index] ?? '');

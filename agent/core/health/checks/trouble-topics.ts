@@ -137,8 +137,7 @@ export const TOPICS: Readonly<Record<Topic, TopicRule>> = {
     isPerSubject: true,
     describe: (named) =>
       `The service ${listSome(named.subjects)} ${describeUnit(named)}${on(named) || ' on a node that the text does not name'}.`,
-    remedy: (unit) =>
-      `Unless that is on purpose, find the reason with "journalctl -b -u ${unit}", and correct it before you start the service.`,
+    remedy: (unit) => `Unless that is on purpose, find the reason with "journalctl -b -u ${unit}", and correct it.`,
     toldBy: SERVICE_DOWN,
   },
   'lowered-votes': {

@@ -179,6 +179,12 @@ export const MESSAGES: Grammar = {
       trouble: 'service-down',
       subject: 'corosync-qdevice',
     },
+    // Without its heading, this line of `corosync-cfgtool -n` tells nothing but its trouble.
+    {
+      pattern: String.raw`LINK: \d+(?: (?:udp|sctp))? \((?<addresses>\S+)\) enabled mtu: \d+`,
+      begins: true,
+      trouble: 'link',
+    },
     // ssh, the shell and apt print these between the outputs.
     {
       pattern: '(?:Warning: Permanently added|WARNING: apt does not have|warning: (?:setlocale|Setting locale))',
