@@ -91,9 +91,15 @@ export function planQDevice(
   if (!startsServer && cutOff.length > 0) {
     const fault = `The QDevice server ${device.host} does not accept connections on TCP port ${device.port}`;
     const server = isBundled ? 'ringmaster-witness' : 'corosync-qnetd';
-    const advice = `Start ${server} on ${device.host}, and check the firewall and the route to it.`;
+    // Neither server starts without its keys, and only a login there would show that.
+    const mayLackKeys = qnetd === null && !isVoting;
+    const ofKeys = mayLackKeys
+      ? ` If it does not start because its ${isBundled ? 'key is' : 'certificates are'} gone, reconnect the QDevice.`
+      : '';
+    const advice = `Start ${server} on ${device.host}, and check the firewall and the route to it.${ofKeys}`;
     const commands = qnetd === null ? [{ where: device.host, command: `systemctl enable --now ${server}` }] : [];
-    return { ...NONE, willVote: isVoting, causes: report(cutOff, fault, { advice, commands }) };
+    const causes = report(cutOff, fault, { advice, commands });
+    return { ...NONE, willVote: isVoting, causes: mayLackKeys ? causes.map(withReconnection) : causes };
   }
   const isTurnedAway = ({ node }: Member): boolean =>
     node.reachesQnetd === true &&

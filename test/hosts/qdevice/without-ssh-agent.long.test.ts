@@ -50,7 +50,7 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
     rmSync(settings, { recursive: true, force: true });
   });
 
-  test('the bundled engine gets its key encrypted', async () => {
+  test('the bundled engine gets its key encrypted, and a new one when the server has lost it', async () => {
     // The commands of the guide.
     await hp1.run('cd /var/lib/ringmaster && tar -czf /root/agent.tgz agents runtimes');
     await nas.runOnConsole('mkdir -p /var/lib/ringmaster');
@@ -60,6 +60,10 @@ describe('a QDevice without SSH with our agent', { skip: whyNoHosts() }, () => {
     );
     const server = new ServerWithoutSsh(app, await findCluster('totem'), nas, 5403);
     assert.match((await server.add(await server.exchange((command) => command.slice(0, -9)))) ?? '', /contains no key/);
+    assert.equal(await server.add(await server.exchange()), null);
+    await waitForVotes(3);
+    await nas.runOnConsole('rm /var/lib/ringmaster/witness/* && systemctl restart ringmaster-witness');
+    assert.match(await server.waitForFinding(), /does not accept connections/);
     assert.equal(await server.add(await server.exchange()), null);
     await waitForVotes(3);
     await hp1.run('pvecm qdevice remove');
