@@ -32,7 +32,7 @@ export const formatRequestScript = (engine: EngineKind, clusterName: string): st
 const DATABASE = '/etc/corosync/qnetd/nssdb';
 
 /** corosync-qnetd-certutil fails if there is a CA. A new one needs a restart, and Debian runs the daemon as coroqnetd. */
-const CREATE_CA = `if corosync-qnetd-certutil -i; then chgrp -R coroqnetd ${DATABASE}; systemctl try-restart corosync-qnetd; fi >/dev/null 2>&1`;
+const CREATE_CA = `if corosync-qnetd-certutil -i; then chgrp -R coroqnetd ${DATABASE}; systemctl restart corosync-qnetd; fi >/dev/null 2>&1`;
 
 /** Prints the cluster's certificate and the CA, for qdevice-answer.ts. `print` prints the request. */
 // shellcheck allow SC2064: Single quotes would have to be escaped in the line that the administrator reads.

@@ -77,6 +77,8 @@ describe('a Proxmox VE cluster from a drawn file', { skip: whyNoHosts() }, () =>
     await inAllLooks(view, 'build-differences');
     await at('fit-file').click();
     await at('draft-node-hp2').waitFor();
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /renam/i);
+    await inAllLooks(view, 'build-corrected');
     await at('build-cluster').click();
     await inAllLooks(view, 'build-proxmox-form');
     await user.confirmPlan('build-proxmox-plan');

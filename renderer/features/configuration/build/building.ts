@@ -199,7 +199,11 @@ export const useBuilding = defineStore('building', () => {
     hasDrops: (document: LocalDocument): boolean =>
       confOf(document).nodelist.some((node) => dropped.get(keyOf(document, node))),
     readHosts: (document: LocalDocument): Promise<unknown> => describe(listPlaced(document), document.text),
-    fit: (document: LocalDocument): void => edit(document, fitOf(document).text),
+
+    fit(document: LocalDocument): void {
+      local.send({ kind: 'target-chosen', target: VALIDATION_TARGETS[targetOf(document)] }, document.id);
+      edit(document, fitOf(document).text);
+    },
 
     rename(document: LocalDocument, name: string): void {
       const text = setValue(document.text, 'totem', 'cluster_name', name);

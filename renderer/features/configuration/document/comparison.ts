@@ -7,12 +7,14 @@ import { captureOf } from '../../../shared/routing/address.ts';
 import { useFleet } from '../../../shared/stores/fleet.ts';
 import { useToasts } from '../../../shared/stores/toasts.ts';
 import { steady } from '../../../shared/ui/steady.ts';
+import { useBuilding } from '../build/building.ts';
 import { useLocalConf } from '../local-file.ts';
 import { textToSave, type LocalDocument } from './document-state.ts';
 
 export function useComparison(own: () => LocalDocument | null) {
   const fleet = useFleet();
   const local = useLocalConf();
+  const building = useBuilding();
   const wanted = ref('');
   const others = computed(() => local.documents.filter(({ id }) => id !== own()?.id));
   const options = steady(() => [
@@ -55,7 +57,9 @@ export function useComparison(own: () => LocalDocument | null) {
       return { name: `Cluster ${readCluster.value.name}`, text: ofCluster.value?.text ?? '' };
     const other = others.value.find(({ id }) => chosen.value === `file ${id}`);
     if (other !== undefined) return { name: local.labelOf(other), text: textToSave(other) };
-    return { name: null, text: own()?.baseline ?? '' };
+    const document = own();
+    // A file with hosts on its nodes is about to become a new cluster, so its edits change nothing that runs.
+    return { name: null, text: document === null || building.hasDrops(document) ? '' : document.baseline };
   });
   const clusterFacts = steady(() => (readCluster.value === undefined ? null : knownFactsOf(readCluster.value)));
   return { against, chosen, clusterFacts, options };
