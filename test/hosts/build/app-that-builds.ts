@@ -35,6 +35,7 @@ export async function assertRunsDesign(nodes: readonly Host[]): Promise<void> {
 
 export class AppThatBuilds extends AppOnCluster {
   readonly #lab: HostLab;
+  readonly #killed = new Set<string>();
 
   constructor(lab: HostLab, remove = () => lab.down(), bundle?: string) {
     const path = (name: string, file: string): string => lab.hosts.find((host) => host.name === name)?.path(file) ?? '';
@@ -60,7 +61,9 @@ export class AppThatBuilds extends AppOnCluster {
   }
 
   get lastBuild(): OperationView {
-    return this.app.snapshot().operations.findLast(({ kind }) => kind === 'create') ?? assert.fail('there is no build');
+    // An app that was only closed still stores the end of its build, which a killed one would not.
+    const builds = this.app.snapshot().operations.filter(({ id, kind }) => kind === 'create' && !this.#killed.has(id));
+    return builds.at(-1) ?? assert.fail('there is no build');
   }
 
   async assertBuilt(): Promise<void> {
@@ -105,6 +108,7 @@ export class AppThatBuilds extends AppOnCluster {
       const operation = this.lastBuild.id;
       this.app.close();
       killed.add(id);
+      this.#killed.add(operation);
       console.log(`# killed after ${id}`);
       this.reopen();
       await this.#waitForHosts();
