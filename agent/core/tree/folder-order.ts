@@ -22,14 +22,16 @@ export interface Page<Entry> {
   readonly entries: readonly Entry[];
 }
 
-const { compare } = new Intl.Collator('en', { numeric: true });
+/** It takes milliseconds to create, and most commands sort no folder. */
+let collator: Intl.Collator | undefined;
 
 /** Hidden entries come last. */
 const rankOf = ({ kind, name }: Listed): number => (kind === 'directory' ? 0 : 1) + (name.startsWith('.') ? 2 : 0);
 
 /** Directories first, then by name. Names that only look the same have an order too. */
 export function inOrder(left: Listed, right: Listed): number {
-  const byName = compare(left.name, right.name);
+  collator ??= new Intl.Collator('en', { numeric: true });
+  const byName = collator.compare(left.name, right.name);
   return rankOf(left) - rankOf(right) || (byName !== 0 ? byName : left.name < right.name ? -1 : 1);
 }
 
