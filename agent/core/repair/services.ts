@@ -1,7 +1,7 @@
 /** Lists the services that a node needs, and checks that the steps can start them. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
-import { hasSystemd, usesPacemaker } from '../health/observation/host-state.ts';
+import { hasSystemd, packageOf, usesPacemaker } from '../health/observation/host-state.ts';
 import { capitalize } from '../typography.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
@@ -95,10 +95,16 @@ export function checkServices(
   // On our agent, the evidence has Pacemaker only for the nodes that use it.
   const isUnused = (node: Member['node'], service: ServiceName): boolean =>
     evidence.kind === 'agent' && service === 'pacemaker' && !isInstalled(node, service);
+  // strays.ts names all packages that a returning Pacemaker node lacks, with their command.
+  const isTold = (node: Member['node'], service: ServiceName): boolean =>
+    evidence.kind === 'pacemaker' &&
+    node.cleared !== undefined &&
+    service !== 'qdevice' &&
+    members.some((other) => packageOf(other.node.observation, service) !== null);
   const known = members.filter((member) => !areServicesUnknown(member));
   const blockers = known.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
-      !isInstalled(node, service) && !isUnused(node, service)
+      !isInstalled(node, service) && !isUnused(node, service) && !isTold(node, service)
         ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`
         : [],
     ),

@@ -5,7 +5,8 @@
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import { roleOf, type StrayRole } from '../health/cluster/identify.ts';
-import { absent } from '../health/observation/observation.ts';
+import { packageOf } from '../health/observation/host-state.ts';
+import { absent, valueOf } from '../health/observation/observation.ts';
 import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
@@ -112,6 +113,22 @@ function describeCause(
   );
 }
 
+/** Debian recommends the command line tools of Pacemaker, and does not require them. */
+function listMissingPackages({ name, node: { observation } }: Stray, reference: Member | undefined): string[] {
+  const lacks = (wanted: string): boolean =>
+    observation.software.state === 'known' && packageOf(observation, wanted) === null;
+  const has = (wanted: string): boolean =>
+    reference !== undefined && packageOf(reference.node.observation, wanted) !== null;
+  const tools = ['pcs', 'crmsh'].filter(has);
+  const missing = [...['corosync', 'pacemaker'].filter(has).filter(lacks), ...(tools.every(lacks) ? tools : [])];
+  if (missing.length === 0) return [];
+  const isDebian = /debian|ubuntu/i.test(valueOf(observation.system)?.os ?? '');
+  const how = isDebian ? `, with "apt-get install ${missing.join(' ')} pacemaker-cli-utils"` : '';
+  return [
+    `${name} lacks ${listed(missing)}. Install the packages that the other nodes have first${how}. It also needs their resource agents and fence agents.`,
+  ];
+}
+
 function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: ClusterEvidence): Findings {
   const { name, node } = stray;
   const subject = kind === 'proxmox' ? 'config.db' : 'CIB';
@@ -138,6 +155,7 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
         : [
             `${listed(unknown)} ${isOrAre(unknown)} running on ${name}, and the cluster has no such guest, or another one with that ID. Shut down and back up such guests first, because their configuration is discarded.`,
           ]),
+      ...(kind === 'pacemaker' ? listMissingPackages(stray, reference) : []),
       ...(lacksSbd ? [`The cluster uses sbd for fencing, and it is not installed on ${name}. Install it first.`] : []),
       ...(kept === null && (kind === 'proxmox' || haIdsOf(node).length > 0)
         ? [

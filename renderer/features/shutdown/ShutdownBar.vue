@@ -66,8 +66,8 @@ function ask(confirmation: string): void {
       @close="asked = null"
     >
       <p>
-        The running nodes get quorum without the missing votes, and HA may fence a missing node. If that node is running
-        after all, both sides could start the same workloads.
+        The running nodes get quorum without the missing votes, and HA may fence a missing node, which can power it on.
+        If that node is running after all, both sides could start the same workloads.
       </p>
       <label class="row-2">
         <input v-model="isConfirmed" type="checkbox" />

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/core/conf/index.ts';
-import { unreadable } from '../../../agent/core/health/observation/observation.ts';
+import { known, unreadable } from '../../../agent/core/health/observation/observation.ts';
 import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
 import { listLosses } from '../../../agent/core/repair/merge.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
@@ -88,6 +88,23 @@ test('a guest of a reinstalled host is never stopped as a copy because it has th
   assert.match(cluster.plan({}, reinstalled).blockers.join(), /vm:100 is running on n3, .* another one with that ID/);
   assert.ok(cluster.plan({ strayNodes: 'remove' }, reinstalled).causes.every(({ commands }) => commands === undefined));
   assert.ok(changesOf(cluster.plan({}, evidenceWith('cluster'))).includes('n3 stop-guests'));
+});
+
+test('a rebuilt Pacemaker node needs the packages of the others', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  FAULTS.reinstalled(cluster, cluster.node(2));
+  const blockersWith = (...names: string[]): string => {
+    const evidence = cluster.evidence(({ hostname }) => {
+      const installed = hostname === 'n3' ? names : ['corosync', 'pacemaker', 'pcs', 'crmsh'];
+      const packages = Object.fromEntries(installed.map((name) => [name, '1']));
+      const software = { corosync: '3.1.9', proxmox: null, packages, missingTools: [], toolSigns: [] };
+      return { observation: { software: known(software, 0) } };
+    });
+    return cluster.plan({}, evidence).blockers.join();
+  };
+  assert.match(blockersWith(), /^n3 lacks corosync, pacemaker, pcs and crmsh\./);
+  assert.match(blockersWith('corosync', 'pacemaker'), /^n3 lacks pcs and crmsh\./);
+  assert.equal(blockersWith('corosync', 'pacemaker', 'pcs'), '');
 });
 
 test('a rebuilt node is not cleared while its guests are unknown, or while it has the only CIB', () => {

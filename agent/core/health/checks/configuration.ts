@@ -22,7 +22,7 @@ import { restartPveCluster } from '../faults/pmxcfs-fixes.ts';
 import { CIB_SILENT, TREE_STALE, WATCHDOG_STALLED, GUESTS_KEEP_RUNNING } from '../faults/pmxcfs.ts';
 import type { Finding } from '../finding.ts';
 import { isQuorateHost, runsDaemon, runsPacemaker } from '../observation/host-state.ts';
-import { NOT_COLLECTED, valueOf, type Observation } from '../observation/observation.ts';
+import { NOT_COLLECTED, NOT_INSTALLED, valueOf, type Observation } from '../observation/observation.ts';
 import { answerFor, type Probe } from './answers.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
@@ -138,10 +138,19 @@ const checkCib = (facts: Facts): Finding[] =>
     if (state !== 'member' || !runsPacemaker(host) || valueOf(cib)?.options !== undefined) return [];
     if (pacemaker.state !== 'unreadable' || pacemaker.reason === NOT_COLLECTED) return [];
     if (processes.state !== 'known' || Math.min(atMs, pacemaker.atMs) - processes.sinceMs < SETTLE_MS) return [];
+    const seen = { nodes: [name], evidence: [{ node: name, text: `crm_mon: ${pacemaker.reason}` }] };
+    if (pacemaker.reason === NOT_INSTALLED)
+      return reportFault(CIB_SILENT, {
+        ...seen,
+        message: `Pacemaker is running on ${name}, but its command line tools are missing, so its state is unknown.`,
+        severity: 'warning',
+        impact: 'unknown',
+        fix: 'remedy',
+        remedy: 'Install the package pacemaker-cli-utils there, which is called pacemaker-cli on RHEL and SUSE.',
+      });
     return reportFault(CIB_SILENT, {
+      ...seen,
       message: `Pacemaker is running on ${name}, but its CIB is not responding.`,
-      nodes: [name],
-      evidence: [{ node: name, text: `crm_mon: ${pacemaker.reason}` }],
       remedy: {
         text: 'A suspended daemon only needs to continue. Otherwise check the load and the disk of the node, and "journalctl -b -u pacemaker". Pacemaker restarts a daemon that stays unresponsive.',
         steps: [

@@ -54,6 +54,9 @@ export const NOT_COLLECTED = 'it was not collected';
 /** The reason for a fact whose command has not ended in time. */
 export const TIMED_OUT = 'timed out';
 
+/** The reason for a fact whose command the host lacks. */
+export const NOT_INSTALLED = 'the command is not installed';
+
 export const valueOf = <T>(fact: Fact<T> | undefined): T | null => (fact?.state === 'known' ? fact.value : null);
 
 export interface Software {

@@ -10,6 +10,7 @@ import {
   known,
   knownOrAbsent,
   NOT_COLLECTED,
+  NOT_INSTALLED,
   TIMED_OUT,
   unreadable,
   valueOf,
@@ -60,7 +61,7 @@ export function whyFailed(answer: Answer | undefined): string {
   if (answer === undefined) return NOT_COLLECTED;
   if (answer.kind === 'late') return TIMED_OUT;
   if (answer.kind === 'cut') return 'the connection was lost';
-  if (answer.kind === 'missing') return 'the command is not installed';
+  if (answer.kind === 'missing') return NOT_INSTALLED;
   return answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `exit code ${answer.code}`;
 }
 
