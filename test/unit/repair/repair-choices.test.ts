@@ -317,7 +317,7 @@ test('a QDevice server outside the app that turns its clients away leads to the 
   const rejected = "Server certificate verification failure. (-8182): Peer's certificate has an invalid signature.";
   assert.match(causeOf(true, brokenOff), /accepts connections, but does not vote: add-qdevice/);
   assert.match(causeOf(true, rejected, brokenOff), /certificates are missing or do not match .*: add-qdevice/);
-  assert.match(causeOf(false, brokenOff), /does not accept connections.*: undefined/);
+  assert.match(causeOf(false, brokenOff), /does not accept connections.*: add-qdevice/);
 });
 
 test('the failed client of a half-removed QDevice is named and disabled, and that of a mere package is not', () => {
