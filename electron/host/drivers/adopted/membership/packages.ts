@@ -20,10 +20,10 @@ export interface Installation {
 
 /**
  * apt-get must not remove a package to resolve a conflict: on Proxmox VE that could be pve-manager. Its lists may be missing or old, and
- * their update fails for a repository without a subscription.
+ * their update fails for a repository without a subscription. unattended-upgrades, or the installation of a killed app, may hold the lock.
  */
 const INSTALLERS = {
-  'apt-get': 'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove',
+  'apt-get': 'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove -o DPkg::Lock::Timeout=300',
   dnf: 'dnf install -y',
   zypper: 'zypper --non-interactive install',
 } as const;
