@@ -35,7 +35,7 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
 /** When more files fail than this, the cause is not a busy machine, and none is tried again. */
 const MAX_SECOND_TRIES = 4;
 /** On a slow machine, the core and the due files of a landing may begin so much later than the others. */
-const OVERTIME_MINUTES = 35;
+const OVERTIME_MINUTES = 15;
 
 function refuse(why: string): never {
   console.error(`${why}\n\n${USAGE}`);
