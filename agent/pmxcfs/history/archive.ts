@@ -91,16 +91,21 @@ async function filesIn(folder: string): Promise<string[]> {
   }
 }
 
-/** Calls `take` for each version in whose line one of the texts occurs, the oldest first. */
-async function search(folder: string, texts: readonly string[], take: (version: StoredVersion) => void): Promise<void> {
-  for (const path of await filesIn(folder)) {
+const NEWLINE = 0x0a;
+
+/** Yields each version in whose line the text occurs, the newest first. It unpacks a file only when the newer ones are used up. */
+async function* search(folder: string, wanted: string): AsyncGenerator<StoredVersion> {
+  for (const path of (await filesIn(folder)).toReversed()) {
     // pmxcfs may remove the file, or be writing its end.
     const packed = await readFile(path).catch(() => Buffer.alloc(0));
-    const text = await unpack(packed, { finishFlush: constants.Z_SYNC_FLUSH }).catch(() => Buffer.alloc(0));
-    for (const line of text.toString('utf8').split('\n')) {
-      if (!texts.some((one) => line.includes(one))) continue;
-      const version = parsed(line);
-      if (version !== null) take(version);
+    const options = { finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 1024 * 1024 };
+    const text = await unpack(packed, options).catch(() => Buffer.alloc(0));
+    for (let at = text.lastIndexOf(wanted); at >= 0;) {
+      const start = text.lastIndexOf(NEWLINE, at) + 1;
+      const end = text.indexOf(NEWLINE, at);
+      const version = parsed(text.toString('utf8', start, end < 0 ? text.length : end));
+      if (version !== null) yield version;
+      at = start === 0 ? -1 : text.lastIndexOf(wanted, start - 1);
     }
   }
 }
@@ -120,11 +125,8 @@ export const withoutContents = ({ contents: _, ...version }: StoredVersion): For
 /** The last former versions of all files whose path begins like this, the last ended first. */
 export async function recentVersions(folder: string, begin: string, most: number): Promise<FormerVersion[]> {
   const found: FormerVersion[] = [];
-  await search(folder, ['"id"'], (version) => {
-    if (!version.path.startsWith(begin)) return;
-    found.push(withoutContents(version));
-    if (found.length > 2 * most) found.splice(0, found.length - most);
-  });
+  for await (const version of search(folder, `"path":${JSON.stringify(begin).slice(0, -1)}`))
+    if (version.path.startsWith(begin) && found.push(withoutContents(version)) === 2 * most) break;
   return found.sort(newestFirst).slice(0, most);
 }
 
@@ -137,11 +139,11 @@ export async function versionsOf(folder: string, path: string): Promise<StoredVe
     const { path: wanted, untilMs } = at;
     if (seen.has(wanted)) continue;
     seen.add(wanted);
-    await search(folder, [JSON.stringify(wanted)], (version) => {
-      if (version.endedMs > untilMs) return;
+    for (const version of (await Array.fromAsync(search(folder, JSON.stringify(wanted)))).reverse()) {
+      if (version.endedMs > untilMs) continue;
       if (version.path === wanted) found.set(version.id, version);
       else if (version.renamedTo === wanted) open.push({ path: version.path, untilMs: version.endedMs });
-    });
+    }
   }
   return [...found.values()].sort(newestFirst);
 }
@@ -150,9 +152,6 @@ const newestFirst = (left: FormerVersion, right: FormerVersion): number => right
 
 /** Null when this node does not have it. */
 export async function versionWith(folder: string, id: string): Promise<StoredVersion | null> {
-  let found: StoredVersion | null = null;
-  await search(folder, [`"id":${JSON.stringify(id)}`], (version) => {
-    if (version.id === id) found = version;
-  });
-  return found;
+  for await (const version of search(folder, `"id":${JSON.stringify(id)}`)) if (version.id === id) return version;
+  return null;
 }
