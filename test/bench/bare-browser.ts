@@ -27,6 +27,16 @@ export interface BareBrowser {
 const TICKS = 100;
 const WITHIN_MS = 120_000;
 
+/** Resolves in the page to the milliseconds until the screen is painted, and nothing on it is loading. */
+export const timeVisit = (screen: string): string => `(async () => {
+  const startedMs = performance.now();
+  location.hash = '#/${screen}';
+  const frame = () => new Promise((drawn) => requestAnimationFrame(drawn));
+  await frame();
+  do await frame(); while (document.querySelector('main .loading') !== null);
+  return performance.now() - startedMs;
+})()`;
+
 export async function openBareBrowser(address: string): Promise<BareBrowser> {
   const profile = mkdtempSync(join(tmpdir(), 'ringmaster-bare-browser-'));
   const options = [

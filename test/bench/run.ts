@@ -10,10 +10,13 @@ import { benchEngines } from './engines.ts';
 import { benchExplain } from './explain.ts';
 import { benchFailover } from './failover.ts';
 import { benchFirstPicture } from './first-picture.ts';
+import { benchForecast } from './forecast.ts';
 import { benchFrames } from './frames.ts';
 import { benchFs } from './fs.ts';
+import { benchHistory } from './history.ts';
 import { benchIdle } from './idle.ts';
 import { benchIncidents } from './incidents.ts';
+import { benchLargePage } from './large-page.ts';
 import { benchNodes } from './nodes.ts';
 import { benchOpenFile } from './open-file.ts';
 import { benchRepair } from './repair.ts';
@@ -35,10 +38,13 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   explain: benchExplain,
   failover: benchFailover,
   'first-picture': benchFirstPicture,
+  forecast: benchForecast,
   frames: benchFrames,
   fs: benchFs,
+  history: benchHistory,
   idle: benchIdle,
   incidents: benchIncidents,
+  'large-page': benchLargePage,
   nodes: benchNodes,
   'open-file': benchOpenFile,
   repair: benchRepair,

@@ -5,21 +5,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SCREENS } from '../../renderer/shared/routing/address.ts';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';
 import { serveInvented } from '../e2e/serve-invented.ts';
-import { openBareBrowser, type BareBrowser } from './bare-browser.ts';
+import { openBareBrowser, timeVisit, type BareBrowser } from './bare-browser.ts';
 
 const FIRST_ROUNDS = 10;
 const FILES = {
   'firewall/cluster.fw': '[OPTIONS]\nenable: 1\n\n[RULES]\nIN SSH(ACCEPT)\n',
   'datacenter.cfg': 'keyboard: de\n',
 };
-
-/** A screen counts as visited when it is drawn and nothing on it is loading. */
-const visit = (screen: string): string => `(async () => {
-  location.hash = '#/${screen}';
-  const frame = () => new Promise((drawn) => requestAnimationFrame(drawn));
-  await frame();
-  do await frame(); while (document.querySelector('main .loading') !== null);
-})()`;
 
 export async function benchVisits([rounds = '200', ...only]: readonly string[]): Promise<void> {
   const screens = only.length > 0 ? only : SCREENS;
@@ -28,7 +20,7 @@ export async function benchVisits([rounds = '200', ...only]: readonly string[]):
   try {
     await browser.until("document.querySelector('nav')");
     for (let round = 1; round <= Number(rounds); round += 1) {
-      for (const screen of screens) await browser.evaluate(visit(screen));
+      for (const screen of screens) await browser.evaluate(timeVisit(screen));
       if (round === FIRST_ROUNDS || round % 100 === 0 || round === Number(rounds)) await count(round, browser);
     }
   } finally {
