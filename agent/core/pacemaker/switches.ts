@@ -37,10 +37,10 @@ export function readSwitches(cib: Element): Switch[] {
   ];
 }
 
-/** Without it, Pacemaker balances the number of resources on the nodes whenever one starts or stops. */
+/** Without it, Pacemaker balances the number of resources on the nodes whenever one starts or stops. The filtered CIB lacks its value. */
 export const hasDefaultStickiness = (cib: Element): boolean =>
   childrenOf(childOf(cib, 'configuration'), 'rsc_defaults').some((defaults) =>
-    /^\+?(?:0*[1-9]|INFINITY)/i.test(pairsIn(defaults, 'meta_attributes').get('resource-stickiness') ?? ''),
+    pairsIn(defaults, 'meta_attributes').has('resource-stickiness'),
   );
 
 /** "pcs resource unmanage --monitor" disables them all. One that is disabled beside an enabled one is a deliberate choice. */

@@ -33,7 +33,7 @@ export interface Limits {
 export interface CibSettings {
   readonly limits?: Limits;
   readonly switches?: readonly Switch[];
-  /** The resource defaults have a positive resource-stickiness. */
+  /** The resource defaults set a resource-stickiness. */
   readonly isSticky?: true;
   /** The resources whose monitor operations are all disabled, with the ids of these. */
   readonly disabledMonitors?: readonly { readonly resource: string; readonly operations: readonly string[] }[];
