@@ -78,6 +78,9 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     stays: `does not manage ${resource} or cannot stop it, and leaves it on ${node}`,
     fences: `fences ${node}`,
   };
+  // A resource agent sets new promotion scores while the node is away, and the simulation has the present ones.
+  if (when === 'end' && kind === 'switches' && to !== node)
+    return `When the node leaves standby, HA may demote ${resource} on ${node} and promote it on ${to}, if its agent prefers that node again.`;
   const lasts = isLasting === true && when === 'begin' ? ' Taking the node out of standby does not undo this.' : '';
   const risk = obstacle === undefined ? doubt && ` That may fail. ${doubt.reason}` : ` That would fail: ${obstacle}`;
   return `${when === 'end' ? 'When the node leaves standby, ' : ''}HA ${clauses[kind]}.${lasts}${risk ?? ''}`;

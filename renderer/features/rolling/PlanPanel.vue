@@ -129,8 +129,8 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       label="Maintenance type"
     />
     <p class="muted small-text">
-      Each node in turn is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
-      are migrated back afterward. Nothing changes until you start.
+      Each node in turn is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Guests are
+      migrated back afterward, and HA places its other resources by its own rules. Nothing changes until you start.
       <template v-if="!cluster.capabilities.realMachines">Simulated nodes have no packages to update.</template>
       <template v-if="cluster.capabilities.rollingBy === 'app'"
         >The rolling update or reboot pauses while this app is closed.</template
