@@ -44,6 +44,8 @@ const AFTER_CONFIRMATION = new Set<Finding['fault']>([
   'node-unfenceable',
 ]);
 
+const isFailoverGap = ({ check, impact }: Finding): boolean => check === 'recovery' && impact === 'redundancy';
+
 const NOT_TESTED =
   'The login was not tested again, because fail2ban bans a node after five refusals in ten minutes. The app repeats the test by itself within that time.';
 
@@ -88,6 +90,8 @@ interface AwaitedFixes {
   /** The planner has yet to repair other faults, which may keep the checks from passing. */
   readonly isPartial: boolean;
   readonly timeoutMs: number;
+  /** After this time, a gap in the failover counts as a separate fault that the fix has only revealed. */
+  readonly failoverMs: number;
   onSlow(): void;
   /** Gets each new reason for the wait. */
   onWaiting(reason: string): void;
@@ -113,7 +117,8 @@ export async function waitForFixes(
   ];
   const isOther = (found: Finding): boolean =>
     awaited.otherKeys.includes(findingKey(found)) ||
-    (awaited.fixed.some(confirmsFencing) && AFTER_CONFIRMATION.has(found.fault));
+    (awaited.fixed.some(confirmsFencing) && AFTER_CONFIRMATION.has(found.fault)) ||
+    (isFailoverGap(found) && performance.now() - startedMs >= awaited.failoverMs);
   let reason = '';
   const startedMs = performance.now();
   let completeReadings = 0;

@@ -18,6 +18,8 @@ const SETTLE_MS = 90_000;
 const PROXMOX_HA_MS = 210_000;
 /** After a confirmation, Pacemaker still waits for its running attempt to fence the node. That takes up to 1.2 times stonith-timeout. */
 const FENCING_MS = 240_000;
+/** A Pacemaker that has just started waits 20 s for a DC, and then probes its resources. */
+const PACEMAKER_JOIN_MS = 40_000;
 const OUTPUT_LINES = 4;
 /** Before a fix runs, the nodes are read again. The fix is skipped only if its fault is gone or has changed in this many readings. */
 const READINGS = 3;
@@ -124,6 +126,7 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   const awaited = {
     fixed,
     otherKeys,
+    failoverMs: waitsForHa ? Infinity : PACEMAKER_JOIN_MS,
     onSlow: () => run.release(),
     isPartial: plan.isPartial === true,
     needsCheckup: !fixed.every(isLive),
