@@ -35,3 +35,10 @@ ring_lacks() {
   elif [ "${2%% *}" != yes ] && [ "${1%% *}" != no ] && [ "$3" != yes ]; then echo 'Quorum was lost.'
   elif [ -n "$gone" ]; then echo "Node $gone left the membership."; fi
 }
+
+# receive BYTES: prints the standard input, or fails if it has another length. A lost connection looks like the end of the input.
+receive() {
+  received=$(cat; echo .)
+  [ "$(printf %s "${received%.}" | wc -c)" -eq "$1" ] || { echo 'The file did not arrive completely.' >&2; return 1; }
+  printf %s "${received%.}"
+}

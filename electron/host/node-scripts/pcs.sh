@@ -66,10 +66,10 @@ print_fence_agents() {
   done
 }
 
-# Writes standard input to corosync.conf, and prints "changed" unless the file has that content already.
+# restore_corosync_conf BYTES: writes standard input to corosync.conf, and prints "changed" unless the file has that content already.
 restore_corosync_conf() {
   conf=/etc/corosync/corosync.conf
-  { cp -p "$conf" "$conf.restored" && cat > "$conf.restored"; } || { rm -f "$conf.restored"; return 1; }
+  { cp -p "$conf" "$conf.restored" && receive "$1" > "$conf.restored"; } || { rm -f "$conf.restored"; return 1; }
   if cmp -s "$conf" "$conf.restored"; then rm -f "$conf.restored"; return; fi
   durable "$conf.restored"
   mv -f "$conf.restored" "$conf" && echo changed

@@ -36,7 +36,7 @@ class PlayedHost extends TrialHost {
     if (line.startsWith('base64')) return Buffer.from(this.conf).toString('base64');
     if (line === 'running_stack') return 'corosync\npacemaker';
     if (line.endsWith('cibadmin --query')) return CIB;
-    if (line !== 'restore_corosync_conf') return '';
+    if (!line.startsWith('restore_corosync_conf')) return '';
     this.conf = stdin;
     return 'changed';
   }

@@ -12,9 +12,9 @@ import type { AddressCluster, ReachedMember } from './address-cluster.ts';
 const COMMAND_MS = 60_000;
 const CONF = '/etc/corosync/corosync.conf';
 
-const INSTALL = `new=${CONF}.ringmaster-new
+const formatInstall = (text: string): string => `new=${CONF}.ringmaster-new
 trap 'rm -f "$new"' EXIT
-cp -p ${CONF} "$new" && cat > "$new" && sync "$new" && mv "$new" ${CONF} && sync /etc/corosync`;
+cp -p ${CONF} "$new" && receive ${Buffer.byteLength(text)} > "$new" && sync "$new" && mv "$new" ${CONF} && sync /etc/corosync`;
 
 /** Corosync checks no version on a node that has none, so the nodes can start in every state that an interruption leaves. */
 async function dropVersion(reach: () => readonly ReachedMember[], final: string, former: string): Promise<void> {
@@ -22,7 +22,8 @@ async function dropVersion(reach: () => readonly ReachedMember[], final: string,
   const onAll = (script: string, input?: string) =>
     Promise.all(hosts.map((host) => host.shell(script, COMMAND_MS, input)));
   await onAll(`cmp -s - ${CONF} || { echo 'corosync.conf has changed in the meantime'; exit 1; }`, final);
-  await onAll(INSTALL, withVersionOf(final, former));
+  const text = withVersionOf(final, former);
+  await onAll(formatInstall(text), text);
   await hosts[0]?.shell('limited 10 corosync-cfgtool -R', COMMAND_MS);
   const script = `${STACK_SHELL}\nruns_version 0 || { echo 'Corosync has not reloaded the file'; exit 1; }`;
   await until(10_000, () => onAll(script).then(() => null));

@@ -95,10 +95,10 @@ async function checkReturn(
 }
 
 /** `cp -p` gives the new file the owner and mode of the old one, which matters with an inline key. */
-const INSTALL = `${STACK_SHELL}
+const formatInstall = (text: string): string => `${STACK_SHELL}
 new=${CONF}.ringmaster-new
 trap 'rm -f "$new"' EXIT
-cp -p ${CONF} "$new" && cat > "$new" || exit 1
+cp -p ${CONF} "$new" && receive ${Buffer.byteLength(text)} > "$new" || exit 1
 cmp -s "$new" ${CONF} && exit 0
 check_file "$new" && sync "$new" && cp -p ${CONF} ${CONF}.bak && mv "$new" ${CONF} && sync /etc/corosync`;
 
@@ -187,7 +187,7 @@ export function finishChange(
           throw new Error(`${reason} Nothing was changed. ${USE_REPAIR}`, { cause: error });
         }),
       );
-      await procedure.step('install', () => found.node.host.shell(INSTALL, COMMAND_MS, found.text));
+      await procedure.step('install', () => found.node.host.shell(formatInstall(found.text), COMMAND_MS, found.text));
       const isBack = await procedure.step('rejoin', (log) => rejoin(found, log));
       onInstalled(versionOf(found.text) ?? 0);
       addToResult(

@@ -66,8 +66,9 @@ export const editSharedConf: EditConf = async (nodes, edit) => {
   const text = edit(current);
   if (text === current) return;
   const next = `${TREE_CONF}.ringmaster.$$`;
-  const script = `cat > ${next} && mv -f ${next} ${TREE_CONF} && exit 0; rm -f ${next}; exit 1`;
-  await runner.shell(script, SETTLE_MS, setConfigVersion(text, (configVersionOf(current) ?? 0) + 1));
+  const file = setConfigVersion(text, (configVersionOf(current) ?? 0) + 1);
+  const script = `receive ${Buffer.byteLength(file)} > ${next} && mv -f ${next} ${TREE_CONF} && exit 0; rm -f ${next}; exit 1`;
+  await runner.shell(script, SETTLE_MS, file);
 };
 
 /** Returns `current` with the device section of `before`. */

@@ -87,7 +87,7 @@ export const copyPacemakerKeyStep = (member: TrialHost, host: TrialHost): HostSt
   async run() {
     const key = await member.shell(`base64 ${PACEMAKER_KEY}`, STEP_MS);
     const script = withValues(INSTALL_PACEMAKER_KEY_SCRIPT, { key_file: PACEMAKER_KEY });
-    await host.shell(script, STEP_MS, `${key}\n`);
+    await host.shell(script, STEP_MS, `${key.replaceAll('\n', '')}\n`);
   },
 });
 
@@ -127,5 +127,5 @@ export async function refreshConf(
       `corosync.conf on ${member.name} no longer lists ${host.name}, so ${host.name} stays stopped. Run the removal again, or join it again.`,
     );
   if ((configVersionOf(own) ?? 0) < (configVersionOf(current) ?? 0))
-    await host.shell(`${PCS_SHELL}\nrestore_corosync_conf`, STEP_MS, current);
+    await host.shell(`${PCS_SHELL}\nrestore_corosync_conf ${Buffer.byteLength(current)}`, STEP_MS, current);
 }

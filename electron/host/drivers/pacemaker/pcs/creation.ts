@@ -57,6 +57,7 @@ function listClearSteps({ enabled, host, name, node, running }: FoundingHost): H
 
 function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly FoundingHost[]): HostStep[] {
   const { clusterName, nodes, startsAtBoot, text } = design;
+  const file = text.endsWith('\n') ? text : `${text}\n`;
   const hosts = founding.map(({ host }) => host);
   const listing = nodes.flatMap(({ addresses, name }) => [name, ...addresses.map(({ address }) => `addr=${address}`)]);
   const seen: HostStep = {
@@ -84,8 +85,8 @@ function listSetupSteps(design: Design, leader: FoundingHost, founding: readonly
       id: 'install-conf',
       title: 'Install the drawn corosync.conf',
       command: `cat > ${CONF_FILE} && corosync -t`,
-      script: `restore_corosync_conf >/dev/null && check_file ${CONF_FILE}`,
-      input: () => (text.endsWith('\n') ? text : `${text}\n`),
+      script: `restore_corosync_conf ${Buffer.byteLength(file)} >/dev/null && check_file ${CONF_FILE}`,
+      input: () => file,
     }),
     ...(startsAtBoot ? [commandOnEach(hosts, ENABLE)] : []),
     withAdvice(

@@ -57,7 +57,9 @@ export const withAdvice = (action: HostAction, advice: string): HostAction => ({
 export const restoreConf = (hosts: readonly TrialHost[], text: string): Promise<void> =>
   restoreOnSurvivors(hosts, async (survivors) => {
     const results = await runAll(
-      survivors.map((host) => host.shell(`${PCS_SHELL}\nrestore_corosync_conf`, 60_000, text)),
+      survivors.map((host) =>
+        host.shell(`${PCS_SHELL}\nrestore_corosync_conf ${Buffer.byteLength(text)}`, 60_000, text),
+      ),
     );
     if (results.includes('changed')) await survivors[0].shell('limited 60 corosync-cfgtool -R 2>&1', 90_000);
   });
