@@ -11,7 +11,8 @@ function isSticky(name: string): boolean {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'ringmaster-cib-'));
   const pair = `<nvpair id="pair" name="${name}" value="1"/>`;
   const cib = `<cib epoch="1"><configuration><rsc_defaults><meta_attributes id="set">${pair}</meta_attributes></rsc_defaults></configuration></cib>`;
-  writeFileSync(join(folder.path, 'cibadmin'), `#!/bin/sh\necho '${cib}'\n`, { mode: 0o755 });
+  for (const program of ['cibadmin', 'pidof'])
+    writeFileSync(join(folder.path, program), `#!/bin/sh\necho '${cib}'\n`, { mode: 0o755 });
   const env = { PATH: `${folder.path}:${process.env['PATH']}` };
   return summarizeCib(execFileSync('sh', ['-c', READ_PUBLIC_CIB], { env, encoding: 'utf8' })).options.isSticky === true;
 }
