@@ -44,7 +44,7 @@ export async function benchForecast(): Promise<void> {
   const shell = (script: string): Promise<string> =>
     runProgram('sh', ['-c', `PATH=$PATH:/usr/sbin\n${script}`], { env: { CIB_file: file }, timeoutMs: 300_000 });
   const [head = ''] = (await shell('cibadmin --empty')).split('>');
-  const script = failureScript({ isQuorate: true, isShutdown: false, lost: [{ name: 'n2', nodeId: 2 }] });
+  const script = failureScript({ isQuorate: true, lost: [{ name: 'n2', nodeId: 2 }] });
   for (const [nodes, resources] of SIZES) {
     writeFileSync(file, formatCib(head, nodes, resources));
     const rows = Object.entries({

@@ -123,7 +123,7 @@ function listMissingPackages({ name, node: { observation } }: Stray, reference: 
   const missing = [...['corosync', 'pacemaker'].filter(has).filter(lacks), ...(tools.every(lacks) ? tools : [])];
   if (missing.length === 0) return [];
   const isDebian = /debian|ubuntu/i.test(valueOf(observation.system)?.os ?? '');
-  const how = isDebian ? `, with "apt-get install ${missing.join(' ')} pacemaker-cli-utils"` : '';
+  const how = isDebian ? `, with "apt-get update && apt-get install ${missing.join(' ')} pacemaker-cli-utils"` : '';
   return [
     `${name} lacks ${listed(missing)}. Install the packages that the other nodes have first${how}. It also needs their resource agents and fence agents.`,
   ];

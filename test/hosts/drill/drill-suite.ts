@@ -256,13 +256,14 @@ export function describeDrills(name: string, cases: readonly string[], open: () 
         async () => {
           const users = ['0', '1'].map((link) => ({ link, user: createUser(rig.lab, rig.nodes) }));
           const target = [rig.nodes[0]?.address ?? '', '--timeout', '150'];
+          const pairs = (rig.nodes.length * (rig.nodes.length - 1)) / 2;
           const namesDrill = /"Failure drill: Block link \d on all nodes" is in progress, started by \S+@/;
           try {
             const drills = users.map(({ link, user }) => user.start('drill', ...target, '--link', link, '--yes'));
             const loser = await Promise.race(drills.map(({ ended }) => ended));
             assert.equal(loser.code, 2, loser.all);
             assert.match(loser.stderr, namesDrill);
-            assert.ok(await until(() => view().facts.linksDown.length === rig.nodes.length, 25_000, 100));
+            assert.ok(await until(() => view().facts.linksDown.length === pairs, 25_000, 100));
             assert.ok(await until(() => view().health.label === 'Failure drill', 5000, 100), view().health.headline);
             await assert.rejects(app.api.planShutdown(view().id, { killAfterS: null }), namesDrill);
             if (rig.bundleDirectory !== undefined)

@@ -53,7 +53,9 @@ function isPlanned(found: Finding, expects: Expectation): boolean {
     case 'node': {
       const failsOver = workloads.every((own) => own.fate === 'unprotected' || expects.workloads.includes(own.id));
       const isOfNode = nodes.length > 0 && nodes.every((name) => name === expects.node);
-      return failsOver && (isOfNode || workloads.length > 0);
+      // With two nodes, the finding of a link cannot tell which end has failed.
+      const isOfItsLinks = links.length > 0 && (nodes.length === 0 || nodes.includes(expects.node));
+      return failsOver && (isOfNode || isOfItsLinks || workloads.length > 0);
     }
   }
 }
