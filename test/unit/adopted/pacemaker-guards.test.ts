@@ -85,7 +85,10 @@ const judge = (cib: string, target: Partial<FenceTarget> = {}) =>
 test('a node can be fenced when the fencer lists a device, and one of its fencing levels is complete', () => {
   const devices = device('ipmi', 'fence_ipmilan', { pcmk_host_map: 'n1:1;n2:2' }) + device('pdu', 'fence_apc');
   const none = judge(cibOf(devices), { fencerOutput: '0 fence devices found' });
-  assert.match(describeStandby('n3', none, 'pcs') ?? '', /pcmk_host_map of ipmi\. Then run: pcs node unstandby n3$/);
+  assert.match(
+    describeStandby('n3', none, 'pcs') ?? '',
+    /pcmk_host_map of ipmi, if .* Then run: pcs node unstandby n3$/,
+  );
   assert.match(describeStandby('n3', none, 'crm') ?? '', /crm node online n3$/);
   const fencerOutput = 'pdu\n1 fence device found';
   assert.deepEqual(judge(cibOf(devices), { fencerOutput }), { kind: 'fenceable', devices: ['pdu'] });
@@ -94,6 +97,14 @@ test('a node can be fenced when the fencer lists a device, and one of its fencin
   assert.equal(judge(cibOf(devices, {}, level('ipmi,pdu')), { fencerOutput }).kind, 'no-level');
   assert.equal(judge(cibOf(devices, {}, level('pdu')), { fencerOutput }).kind, 'fenceable');
   assert.equal(describeStandby('n3', judge(cibOf('', { 'stonith-enabled': 'false' })), null), null);
+});
+
+test('a new node is not sent to the management controller of another node', () => {
+  const nodes = '<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>';
+  const own = ['n1', 'n2'].map((name) => device(`bmc-${name}`, 'fence_ipmilan', { pcmk_host_list: name })).join('');
+  assert.deepEqual(judge(cibOf(own, {}, nodes)), { kind: 'no-device', staticDevices: [] });
+  const shared = own + device('pdu', 'fence_apc', { pcmk_host_map: 'n1:1;n2:2' });
+  assert.deepEqual(judge(cibOf(shared, {}, nodes)), { kind: 'no-device', staticDevices: ['pdu'] });
 });
 
 test('sbd fences a node only when it runs there', () => {

@@ -3,7 +3,7 @@ import { isFencingEnabled } from '../../conf/watchdogs/fencing-properties.ts';
 import { listLevels } from '../../health/pacemaker/fencing-levels.ts';
 import { fenceDevices, readConfiguration, watchdogWaitOf } from '../configuration.ts';
 import { readConstraints } from '../constraints.ts';
-import { readXml } from '../xml.ts';
+import { allIn, readXml, valueOf } from '../xml.ts';
 
 export interface FenceTarget {
   readonly name: string;
@@ -16,7 +16,7 @@ export interface FenceTarget {
 export type Fenceability =
   | { readonly kind: 'disabled' }
   | { readonly kind: 'fenceable'; readonly devices: readonly string[] }
-  /** `staticDevices`: those whose pcmk_host_list or pcmk_host_map lacks the node. */
+  /** `staticDevices`: those whose pcmk_host_list or pcmk_host_map lacks the node, and that may be able to fence it. */
   | { readonly kind: 'no-device'; readonly staticDevices: readonly string[] }
   /** The node has fencing levels, and each of them has a device that cannot fence it. */
   | { readonly kind: 'no-level' };
@@ -45,12 +45,16 @@ export function judgeFenceability(cib: string, { fencerOutput, name, sbd }: Fenc
     watchdogWaitOf(configuration) !== 0 &&
     (watchdogTargets.length === 0 || watchdogTargets.includes(name));
   const devices = [...capable.map(({ id }) => id), ...(hasWatchdog ? [WATCHDOG] : [])];
-  if (devices.length === 0)
-    return {
-      kind: 'no-device',
-      staticDevices: all.flatMap(({ id, targets }) => (targets.length > 0 && !targets.includes(name) ? id : [])),
-    };
-  const levels = listLevels(readConstraints(readXml(cib, 'The CIB')).fencingLevels, name);
+  const root = readXml(cib, 'The CIB');
+  if (devices.length === 0) {
+    const nodes = allIn(root, 'node').map((node) => valueOf(node, 'uname'));
+    // The device of one other node is that node's management controller, and would switch off the wrong machine.
+    const mayFit = ([first, ...more]: readonly string[]): boolean =>
+      first !== undefined && (more.length > 0 || !nodes.includes(first));
+    const staticDevices = all.flatMap(({ id, targets }) => (mayFit(targets) && !targets.includes(name) ? id : []));
+    return { kind: 'no-device', staticDevices };
+  }
+  const levels = listLevels(readConstraints(root).fencingLevels, name);
   return levels.length === 0 || levels.some((level) => level.every((id) => devices.includes(id)))
     ? { kind: 'fenceable', devices }
     : { kind: 'no-level' };

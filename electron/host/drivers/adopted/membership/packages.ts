@@ -23,7 +23,8 @@ export interface Installation {
  * their update fails for a repository without a subscription. unattended-upgrades, or the installation of a killed app, may hold the lock.
  */
 const INSTALLERS = {
-  'apt-get': 'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove -o DPkg::Lock::Timeout=300',
+  'apt-get':
+    'apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove -o DPkg::Lock::Timeout=300',
   dnf: 'dnf install -y',
   zypper: 'zypper --non-interactive install',
 } as const;

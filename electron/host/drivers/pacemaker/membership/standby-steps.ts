@@ -40,7 +40,7 @@ export function describeStandby(name: string, verdict: Fenceability, tool: Pacem
   const fix =
     staticDevices.length === 0
       ? 'Create one.'
-      : `Create one, or add ${name} to pcmk_host_list or pcmk_host_map of ${listed(staticDevices)}.`;
+      : `Create one, or add ${name} to pcmk_host_list or pcmk_host_map of ${staticDevices.join(' or ')}, if that device can switch off this machine.`;
   return `${name} stays in standby, because it has no usable fence device. ${fix} ${then}`;
 }
 
