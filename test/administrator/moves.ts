@@ -20,7 +20,11 @@ async function finish({ app, log }: Desk, started: Promise<{ operation: string }
   const read = () => app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail('It has vanished.');
   await until(() => read().state !== 'running', OPERATION_MS, 5000);
   const { error, result, state, steps, title } = read();
-  assert.notEqual(state, 'running', `"${title}" does not end: ${JSON.stringify(steps.find((step) => step.state === 'running'))}`);
+  assert.notEqual(
+    state,
+    'running',
+    `"${title}" does not end: ${JSON.stringify(steps.find((step) => step.state === 'running'))}`,
+  );
   assert.equal(state, 'done', `"${title}" was offered, and has failed: ${error}`);
   log(`  ${result}`);
 }

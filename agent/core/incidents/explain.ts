@@ -46,11 +46,13 @@ export const REFUSALS = {
 function notesOn(
   files: readonly LogFile[],
   nodes: readonly ExplainedNode[],
-  { strangers, unnamed }: Roster,
+  { listed: configured, strangers, unnamed }: Roster,
   namesMissingLogs: boolean,
 ): string[] {
+  // A node that corosync.conf no longer has cannot be asked for its log.
+  const isCurrent = (name: string): boolean => configured.length === 0 || configured.includes(name);
   const missing = [
-    ...nodes.filter(({ name, lines }) => lines === null && !unnamed.includes(name)).map(({ name }) => name),
+    ...nodes.flatMap(({ name, lines }) => (lines === null && !unnamed.includes(name) && isCurrent(name) ? name : [])),
     ...(unnamed.length > 0 ? [unnamed.length === 1 ? 'another node' : `${unnamed.length} other nodes`] : []),
   ];
   return [

@@ -317,6 +317,31 @@ test('Corosync 2 has no links, and names a ring by an address', async () => {
   );
 });
 
+test('the first ring of two installations has one id, and says nothing about the clocks', async () => {
+  const logs = cut();
+  for (const [id, at] of [
+    [1, -4_000],
+    [2, -900],
+    [3, -300],
+  ] as const)
+    logs.say(
+      id,
+      at,
+      'corosync',
+      '  [MAIN  ] Corosync Cluster Engine 3.1.7 starting up',
+      '  [TOTEM ] A new membership (1.5) was formed. Members joined: 1',
+    );
+  const { nodes, notes } = await explained(logs.texts());
+  assert.deepEqual(
+    nodes.map(({ clockAheadMs }) => clockAheadMs),
+    [0, 0, 0],
+  );
+  assert.deepEqual(
+    notes.filter((note) => note.includes('clock')),
+    [],
+  );
+});
+
 test('clocks that differ or are set give the same incidents', async () => {
   const logs = cut()
     .lose(1_000, [2], false)

@@ -101,7 +101,10 @@ function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFen
   const ofDelay = delays === 0 ? '' : `, after a delay of up to ${delays} s`;
   const begun = delay(scheduled, leastS, longestDelayS(setup));
   if (sbd === null || !devices.some(({ agent }) => agent.endsWith('sbd')))
-    return after(delay(begun, 0, DEVICE_S), `Assumes that the fence device resets the node within ${DEVICE_S} s${ofDelay}.`);
+    return after(
+      delay(begun, 0, DEVICE_S),
+      `Assumes that the fence device resets the node within ${DEVICE_S} s${ofDelay}.`,
+    );
   const waitS = sbdWaitS(setup, sbd);
   return waitS === null
     ? { basis: ['The time for fencing is unknown, because the header of the sbd disk cannot be read.'] }

@@ -22,9 +22,14 @@ const LEAST_MS = 100;
  */
 function ringsOf({ entries }: Track, bySplit: boolean): RingPlaces {
   const rings = new Map<string, number>();
+  let hasStarted = false;
   entries.forEach(({ sign }, at) => {
-    if (sign.kind === 'ring' && (!bySplit || sign.left.length > 0))
-      rings.set(bySplit ? sign.id.replace(/.*[.:]/, '') : sign.id, at);
+    if (sign.kind === 'start' && sign.daemon === 'engine') hasStarted = true;
+    if (sign.kind !== 'ring') return;
+    // Corosync begins with a ring of its own. That id repeats after a reinstallation, and in the example cluster of every Debian.
+    const isOwn = hasStarted && sign.joined.length === 1 && sign.id.startsWith(`${sign.joined[0]}.`);
+    hasStarted = false;
+    if (bySplit ? sign.left.length > 0 : !isOwn) rings.set(bySplit ? sign.id.replace(/.*[.:]/, '') : sign.id, at);
   });
   return rings;
 }

@@ -54,6 +54,11 @@ class Spellings {
     return this.#names.get(name.toLowerCase()) ?? this.#names.get(short(name));
   }
 
+  /** A name that is known already keeps its meaning. */
+  alias(former: string, name: string): void {
+    if (this.known(former) === undefined) this.#names.set(short(former), name);
+  }
+
   learn(name: string, isDistinct = false): string {
     if (isDistinct) this.#names.set(name.toLowerCase(), name);
     if (!this.#names.has(short(name))) this.#names.set(short(name), name);
@@ -131,6 +136,9 @@ export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[
       logs.getOrInsert(name, []).push(track);
     }
   }
+  // The other nodes have logged a renamed node under its former name.
+  for (const [name, own] of logs)
+    for (const track of listedAs(name) === undefined ? [] : own.filter(hasHost)) spellings.alias(track.host, name);
   const strangers = [...logs].flatMap(([name, own]) =>
     listed.length > 0 && listedAs(name) === undefined && !own.some(isOfCluster) ? name : [],
   );
