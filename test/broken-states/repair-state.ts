@@ -69,7 +69,9 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     const outcome = hasSteps ? await runPlan(session, found.clusterId, found.plan) : null;
     if (outcome !== null) log(`repair: ${outcome}`);
     if (outcome !== null && outcome !== 'done' && failures.push(outcome) > MAX_FAILURES) break;
-    if (hasSteps || (typeof found !== 'string' && (await followCommands(target, state, found.plan, followed, log)))) {
+    const hasFollowed =
+      !hasSteps && typeof found !== 'string' && (await followCommands(target, state, found.plan, followed, log));
+    if (hasSteps || hasFollowed) {
       actions += 1;
       idleSinceMs = performance.now();
     }
@@ -77,7 +79,8 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     const hasRecovered = async (): Promise<boolean> => isHealthy(target.type, (await readTools(target)).nodes);
     const hasPlanned =
       typeof found !== 'string' && !hasSteps && found.plan.causes.every(({ kind }) => kind === 'finding');
-    if ((await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000)) && (hasSteps || hasPlanned))
+    // The tools call an unmanaged resource healthy, and the app may name it only after a worse finding has gone.
+    if ((await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000)) && (hasSteps || (hasPlanned && !hasFollowed)))
       return { isDone: true, isManual: followed.size > 0, last };
     await sleep(500);
   }
