@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../agent/core/result.ts';
 import './runtime.cjs';
 import { project } from './project.ts';
-import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
+import { testsOfArea } from './test-run/areas.ts';
 import { baseOfLanding, presentCommit } from './test-run/changes.ts';
 import { BY_TURNS, COMMIT, PICTURES, RUN_FOLDER } from './test-run/environment.ts';
 import { checkJobs, fileJob, fileJobs, preparingJobs } from './test-run/jobs.ts';
@@ -29,7 +29,6 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
   --list          print the files, and run none
   --pictures      save screenshots of the app in artefacts/
   --minutes N     begin no file that would end after N minutes, and name those; a file that has begun runs to its end
-  --both-engines  has no effect, because every run has both engines
   --note-seconds  run one file at a time, and write the seconds to test/seconds.json, which orders later runs`;
 
 /** When more files fail than this, the cause is not a busy machine, and none is tried again. */
@@ -50,11 +49,8 @@ function commandLine() {
         minutes: { type: 'string' },
         area: { type: 'string', multiple: true, default: [] },
         since: { type: 'string' },
-        // The former name of --area.
-        room: { type: 'string', multiple: true, default: [] },
         landing: { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
-        'both-engines': { type: 'boolean', default: false },
         pictures: { type: 'boolean', default: false },
         'note-seconds': { type: 'boolean', default: false },
       },
@@ -85,14 +81,10 @@ function filesNamed(word: string): string[] {
   return allFiles.filter((file) => nameOf(file) === nameOf(path) && file.startsWith(suite));
 }
 
-if (!options.long && (options.landing || options.room.length > 0))
-  refuse('--landing and --room choose long tests: use "npm run test:long".');
+if (!options.long && options.landing) refuse('--landing chooses long tests: use "npm run test:long".');
 const some = (tests: string[], area: string): string[] =>
   tests.length > 0 ? tests : refuse(`No folder of these tests is named ${area}.`);
-const areaFiles = [
-  ...options.area.flatMap((area) => some(testsOfArea(area, ownFiles), area)),
-  ...options.room.flatMap((room) => some(testsOfRoom(room, ownFiles), room)),
-];
+const areaFiles = options.area.flatMap((area) => some(testsOfArea(area, ownFiles), area));
 const words = named.length + areaFiles.length > 0 ? named : SUITES;
 const asked = [...new Set([...words.flatMap((word) => [...filesOf(word), ...filesNamed(word)]), ...areaFiles])];
 const hasChecks = words.includes('check') && !options.long;

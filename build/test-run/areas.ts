@@ -66,30 +66,10 @@ export const GENERATED: readonly string[] = [
   'test/node/installation/upgrade-older.long.test.ts',
 ];
 
-/** Scripts may still pass these names to `--room`. Each stands for several areas. */
-const FORMER_ROOMS: Readonly<Record<string, string>> = {
-  engine: 'totem quorum move-engine lab changes',
-  'file-system': 'pmxcfs replica files',
-  configuration: 'conf edit-conf rollout last-good addresses-and-names replace-key apply repair',
-  members: 'join remove qdevice changes addresses off-nodes',
-  witness: 'qdevice',
-  guests: 'rolling bridge storage',
-  ha: 'pacemaker gate container changes drill shutdown',
-  health: 'intake captures security probe network metrics incidents may-stop ceph link-history forecast',
-  adopted: 'pacemaker proxmox',
-  app: 'e2e ssh lab web host command operations',
-  installation: 'build updates cli test-run os',
-};
-
 const areasOf = (test: string): string[] => test.split('/').slice(2, -1);
 
 export const testsOfArea = (area: string, tests: readonly string[]): string[] =>
   tests.filter((test) => test.split('/').slice(1, -1).includes(area));
-
-export const testsOfRoom = (room: string, tests: readonly string[]): string[] =>
-  [room, ...(Object.hasOwn(FORMER_ROOMS, room) ? (FORMER_ROOMS[room]?.split(' ') ?? []) : [])].flatMap((area) =>
-    testsOfArea(area, tests),
-  );
 
 /**
  * Counts the folders that lie between a source file and a test, over the nearest name that both paths have. Infinity when they

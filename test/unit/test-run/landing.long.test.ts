@@ -5,7 +5,7 @@ import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { CORE, testsOfRoom } from '../../../build/test-run/areas.ts';
+import { CORE } from '../../../build/test-run/areas.ts';
 import { baseOfLanding, changedSince, readAges } from '../../../build/test-run/changes.ts';
 import { chooseForLanding, factsOfProject, LANDING_SECONDS, type Choice } from '../../../build/test-run/landing.ts';
 import { SHARES, shareOf } from '../../../build/test-run/turns.ts';
@@ -33,13 +33,6 @@ test('every long test stands in a folder that is named like a folder of the sour
     [],
   );
   for (const file of CORE) assert.ok(files.includes(file), `${file} does not exist`);
-});
-
-test('the former names of --room still choose tests, and together all of them', () => {
-  const rooms = 'engine file-system configuration members guests ha firewall health adopted app installation';
-  const tests = rooms.split(' ').map((room) => testsOfRoom(room, files));
-  assert.ok(tests.every((some) => some.length > 0));
-  assert.deepEqual(new Set(tests.flat()), new Set(files));
 });
 
 test('each commit runs the core and fills its time, and over many commits every file has its turn', () => {
