@@ -57,6 +57,7 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
   const failures: string[] = [];
   let actions = 0;
   let last = '';
+  let wasRepaired = false;
   let idleSinceMs = performance.now();
   while (actions < MAX_ACTIONS && performance.now() - idleSinceMs < IDLE_MS[target.type]) {
     await session.reconnect();
@@ -80,8 +81,10 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     const hasPlanned =
       typeof found !== 'string' && !hasSteps && found.plan.causes.every(({ kind }) => kind === 'finding');
     // The tools call an unmanaged resource healthy, and the app may name it only after a worse finding has gone.
-    if ((await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000)) && (hasSteps || (hasPlanned && !hasFollowed)))
+    const isRecovered = await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000);
+    if (isRecovered && !hasSteps && !hasFollowed && (hasPlanned || wasRepaired))
       return { isDone: true, isManual: followed.size > 0, last };
+    wasRepaired = isRecovered && hasSteps;
     await sleep(500);
   }
   return { isDone: false, isManual: followed.size > 0, last };
