@@ -144,8 +144,13 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
   const publisher = merge.keeper === null ? leader : [merge.keeper];
   const sharedCopy = publisher[0] === undefined ? null : sharedConfOf(publisher[0].node);
   const mayHaveOtherKey = hasHiddenKey(text) && key.receivers.length > 0;
+  // With forced quorum, our agent rolls back an apply that the loss has interrupted, and /etc/pve then lacks the installed file.
+  const mayRollBack =
+    evidence.kind === 'agent' && majority.expectedVotes !== null && listOutdated(decisions).length > 0;
   const needsPublishing =
-    hasSharedConf(evidence) && majority.willBeQuorate && (mayHaveOtherKey || !isCopyOf(sharedCopy, text, evidence));
+    hasSharedConf(evidence) &&
+    majority.willBeQuorate &&
+    (mayHaveOtherKey || mayRollBack || !isCopyOf(sharedCopy, text, evidence));
   const regainsQuorum = majority.willBeQuorate && (anchor?.quorate !== true || starting.length > 0);
   const voters = qdevice.startsServer ? members : starts('qdevice');
   const withCib = members.filter(({ node }) => node.store !== null);
