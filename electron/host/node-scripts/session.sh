@@ -2,15 +2,19 @@
 # The functions of the one shell through which the app watches a host. The caller sets mark. POSIX sh.
 follower=''
 
-# Prints "MARK wake" at each change of the membership, and when Corosync stops. Does nothing while it is already following.
+# follow_quorum RING: prints "MARK wake" at each change of the membership, and when Corosync stops. Does nothing while it is already following.
+# The tool begins with the present state, which is no change if it still has the hexadecimal ring number that the app has just read.
 follow_quorum() {
   ! is_following || return 0
   sh -c 'echo $$; exec stdbuf -oL corosync-quorumtool -m -i' </dev/null 2>/dev/null 3>&- | {
     read -r tool
     trap 'kill "$tool"; exit' TERM
-    seen=''
+    seen='' is_known=''
     while read -r line; do
-      case $line in Quorate:*) seen=yes && echo "$mark wake" ;; esac
+      case $line in
+        'Ring ID:'*".$1") [ -n "$seen" ] || is_known=yes ;;
+        Quorate:*) [ -n "$is_known" ] || echo "$mark wake"; seen=yes is_known='' ;;
+      esac
     done
     [ -z "$seen" ] || echo "$mark wake"
   } 3>&- &

@@ -77,8 +77,9 @@ export class HostWatcher {
   async poll(changes: readonly Change[] = []): Promise<HostReading> {
     const reading = await this.#schedule(false, changes);
     // Only a poll starts the follower, so one that fails at once cannot cause a loop.
-    if (reading.observation.engine.state === 'known' && !hasAgent(reading.observation))
-      (await this.#open()).followQuorum();
+    const { engine } = reading.observation;
+    if (engine.state === 'known' && !hasAgent(reading.observation))
+      (await this.#open()).followQuorum(engine.value.ringId?.sequence);
     this.testFenceDevices(false).catch(() => undefined);
     return reading;
   }

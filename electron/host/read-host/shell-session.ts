@@ -122,8 +122,9 @@ export class ShellSession {
     return { stdout, stderr, code: Number.parseInt(code, 10) };
   }
 
-  followQuorum(): void {
-    if (this.#isOpen) this.#shell.stdin.write('follow_quorum\n');
+  /** `ring`: the sequence number of the last reading. */
+  followQuorum(ring: number | undefined): void {
+    if (this.#isOpen) this.#shell.stdin.write(`follow_quorum ${quote(ring?.toString(16) ?? 'unknown')}\n`);
   }
 
   close(): void {

@@ -126,7 +126,7 @@ test('an idle Corosync 2 is only asked for its counters', async (t) => {
 test('beside an agent that reports, neither the ring nor /etc/pve is polled', async (t) => {
   const ours = watchedHost({ ...member(), installation: 'program\ncorosync', 'tree-mount': 'ringmaster' }, () => true);
   assert.deepEqual(await listCostlyQuestions(t, ours), []);
-  assert.doesNotMatch(ours.host.script, /^follow_quorum$/m);
+  assert.doesNotMatch(ours.host.script, /^follow_quorum /m);
 });
 
 test('a file that was missing is read as soon as it appears', async (t) => {
