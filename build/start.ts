@@ -131,11 +131,10 @@ async function main(): Promise<number> {
   const own = process.platform === 'linux' ? ARCHES.filter((arch) => arch === process.arch) : [];
   const bundle = page.catch(() => undefined).then(() => buildAgentBundle(own));
   bundle.catch((error: unknown) => say(`The agent cannot be installed from here: ${messageOf(error)}`));
-  // The lab and the first picture need the processors more.
-  if (isCheckout) void Promise.allSettled([bundle]).then(() => writeNotices(page));
   const electron = asked.browser === true ? null : prepareElectron({ say });
   const lab = withLab ? startLab(page, bundle) : null;
-  lab?.up.catch(() => undefined);
+  // The lab and the first picture need the processors more.
+  void Promise.allSettled([bundle, lab?.up]).then(() => (isCheckout ? writeNotices(page) : undefined));
   const openApp = async (): Promise<number> => {
     await Promise.all([page, lab?.visible ?? during('building the demo', buildDemo)]);
     const shell = await electron?.();
