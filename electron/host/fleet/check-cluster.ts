@@ -62,8 +62,8 @@ async function measureAll(fleet: Fleet, clusterId: string, isFresh: boolean): Pr
   // The login test takes its list of fence devices from the host's last inspection, so inspect the host again first.
   const measurements = watchers.flatMap((watcher) =>
     isFresh
-      ? [watcher.inspectRest(), watcher.testFenceDevices(true)]
-      : watcher.inspectAll(true).then(() => watcher.testFenceDevices(true)),
+      ? [watcher.inspectRest(), watcher.testFenceDevices('untested')]
+      : watcher.inspectAll(true).then(() => watcher.testFenceDevices('all')),
   );
   await withinOr(Promise.allSettled(measurements), MEASURE_MS, []);
   if (isFresh) await until(() => !hosts.some((host) => host.awaitsReading()), INSPECT_MS, 25);

@@ -25,7 +25,7 @@ import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { askDueQuestions, ContactAnswers, HANG_PROBE } from './contact-answers.ts';
 import { toReading, type HostReading } from './host-reading.ts';
-import { FenceTester } from './fence-tester.ts';
+import { FenceTester, type FenceTestScope } from './fence-tester.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';
 
 const MEMBERSHIP_QUESTIONS = pickQuestions('quorum', 'cmap', 'stats');
@@ -80,17 +80,17 @@ export class HostWatcher {
     const { engine } = reading.observation;
     if (engine.state === 'known' && !hasAgent(reading.observation))
       (await this.#open()).followQuorum(engine.value.ringId?.sequence);
-    this.testFenceDevices(false).catch(() => undefined);
+    this.testFenceDevices('due').catch(() => undefined);
     return reading;
   }
 
-  /** Logs in to the fence devices that are due, or with `isComplete` to all that this node tests. */
-  async testFenceDevices(isComplete: boolean): Promise<void> {
+  /** Logs in to the fence devices that this node tests. */
+  async testFenceDevices(scope: FenceTestScope): Promise<void> {
     // Our agent reports a host before its first reading has ended, so a health check may come that early.
     if (this.#last === null) await this.#running;
     const observation = this.#last?.observation;
     if (observation === undefined || this.#isClosed) return;
-    if (await this.#fenceTester.test(observation, this.#answers, isComplete)) await this.#schedule(false);
+    if (await this.#fenceTester.test(observation, this.#answers, scope)) await this.#schedule(false);
   }
 
   /** Reads everything again that a procedure relies on. No answer is older than this call. */

@@ -1,9 +1,11 @@
 /** A fence device that works only from the node that monitors it. The answers are invented, in the formats of the tools. */
 import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { describeScene, forecastLoss } from '../../../agent/core/health/forecast/forecast.ts';
 import { isFenceTestDue, listDevicesToTest } from '../../../agent/core/read-host/observation/fence-logins.ts';
+import { FenceTester } from '../../../electron/host/read-host/fence-tester.ts';
 import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
 import { formatCib, formatMonitor, type Invented } from './invented-pacemaker.ts';
 import { answerOf, listFaults } from './pacemaker-answers.ts';
@@ -53,4 +55,30 @@ test('a device is tested after connecting, and then hourly, or after an edit if 
   assert.equal(isFenceTestDue(observe('db2', 'works'), false, 3_600_000), true);
   assert.equal(isFenceTestDue(observe('db2', 'fails'), false, 3_000_000), false);
   assert.equal(isFenceTestDue(observe('db2', 'fails'), true, 30_000), true);
+});
+
+test('a check right after connecting shares the login that has begun, and a later one logs in again', async () => {
+  let logins = 0;
+  const open = () => {
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    let mark = '';
+    stdin.setEncoding('utf8').on('data', (script: string) => {
+      mark ||= /=[0-9a-f]{24}=/.exec(script)?.[0] ?? '';
+      if (!/^run_job '/m.test(script)) return;
+      logins += 1;
+      stderr.write(`node db2\nworks power\n${mark} errors\n${mark} exit 0\n`);
+    });
+    return Promise.resolve({
+      stdin,
+      stdout,
+      stderr,
+      closed: new Promise<number>(() => undefined),
+      close: () => undefined,
+    });
+  };
+  const tester = new FenceTester({ open });
+  const run = (scope: 'all' | 'due' | 'untested') => tester.test(observe('db2'), new Map(), scope);
+  assert.deepEqual([await Promise.all([run('due'), run('untested')]), logins], [[true, true], 1]);
+  await run('all');
+  assert.equal(logins, 2);
 });
