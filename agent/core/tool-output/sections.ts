@@ -31,6 +31,9 @@ export type Answers = ReadonlyMap<string, Answer>;
 
 /** Exit codes of timeout(1) and of the shell for a command that is not there. */
 const LATE = 124;
+/** It has timed out, and ignored the first signal. */
+const KILLED = 137;
+const IS_IN_TIME = `[ "$ask_code" != ${LATE} ] && [ "$ask_code" != ${KILLED} ]`;
 const NOT_FOUND = 127;
 
 /** The exit code of a question whose file does not exist. */
@@ -53,14 +56,20 @@ export const askPreamble = (mark: string, seconds: number): string =>
     'PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; LC_ALL=C; export PATH LC_ALL',
     // -k: a tool that waits for a hung engine may not end on the first signal.
     `if command -v timeout >/dev/null 2>&1; then limit='timeout -k 1 ${seconds}'; else limit=; fi`,
-    `ask() { printf '%s begin %s\\n' ${mark} "$1"; $limit sh -c "$2" 2>&1; printf '\\n%s end %s %s\\n' ${mark} "$1" "$?"; }`,
+    `ask() { printf '%s begin %s\\n' ${mark} "$1"; $limit sh -c "$2" 2>&1; ask_code=$?; printf '\\n%s end %s %s\\n' ${mark} "$1" "$ask_code"; }`,
     '',
   ].join('\n');
 
-export function askLine({ name, command, seconds }: Question): string {
-  const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
-  return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
-}
+const withLimit = ({ seconds }: Question, line: string): string =>
+  seconds === undefined ? line : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})`;
+
+const askCall = ({ command, name }: Question): string => `ask ${quote(name)} ${quote(command)} </dev/null`;
+
+export const askLine = (question: Question): string => `${withLimit(question, askCall(question))}\n`;
+
+/** The shell skips the questions after the first one that times out. */
+export const askLinesUntilLate = (questions: readonly Question[]): string =>
+  `${questions.map((question) => withLimit(question, `${askCall(question)} && ${IS_IN_TIME}`)).join(' &&\n')}\n`;
 
 // shellcheck allow syntax: The lines of the questions end with a line end.
 function askLines(questions: readonly Question[]): string {
@@ -104,8 +113,7 @@ export function readSections(output: string, mark: string): Answers {
 
 function answerOf(code: number, text: string): Answer {
   if (code === NOT_FOUND) return { kind: 'missing' };
-  // 137: it had to be killed.
-  if (code === LATE || code === 137) return { kind: 'late' };
+  if (code === LATE || code === KILLED) return { kind: 'late' };
   return { kind: 'said', code: Number.isInteger(code) ? code : 1, text };
 }
 

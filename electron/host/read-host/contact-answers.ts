@@ -7,8 +7,6 @@ import type { ShellSession } from './shell-session.ts';
 
 const CONF_READ = pickQuestions('tree-conf');
 export const HANG_PROBE = pickQuestions('tree-hangs');
-/** The exit code of grep(1). */
-const NO_MATCH = 1;
 
 export class ContactAnswers {
   /** The answers of earlier contacts, each replaced as soon as its question is asked again. */
@@ -26,6 +24,13 @@ export class ContactAnswers {
     if (questions.length === 0) return;
     const session = await this.#openSession();
     for (const [name, answer] of await session.ask(questions)) this.all.set(name, { ...answer, atMs });
+  }
+
+  /** Resolves to the first question that has timed out. Those after it were not asked. */
+  async askUntilLate(questions: readonly Question[], atMs: number): Promise<Question | undefined> {
+    const answers = await (await this.#openSession()).askUntilLate(questions);
+    for (const [name, answer] of answers) this.all.set(name, { ...answer, atMs });
+    return questions.find(({ name }) => answers.get(name)?.kind === 'late');
   }
 
   /** On a busy node a question may time out once. One that also timed out in the last contact would only delay this one. */
@@ -46,7 +51,7 @@ export class ContactAnswers {
 }
 
 /**
- * Asks the questions that are due. pmxcfs may begin to hang at any time, so its reads are sent one by one, and the rest is skipped
+ * Asks the questions that are due. pmxcfs may begin to hang at any time, so its reads stop at the first one that times out,
  * instead of each waiting for its timeout. `onHungWrite` is called as soon as a write to /etc/pve is known to hang: the remaining reads
  * may wait for that write, which would delay the alarm.
  */
@@ -71,12 +76,10 @@ export async function askDueQuestions(
   await answers.askWithRetry([...questions.filter((question) => !reads.includes(question)), ...firstRead]);
   if (firstRead.some(answers.isLate)) return skipReads();
   reportHungWrite();
-  // Without a mount no read can hang, so one round trip does for all.
-  const mount = answers.all.get('tree-mount');
-  if (mount?.kind === 'said' && mount.code === NO_MATCH && (mount.atMs ?? 0) >= askedAtMs)
-    return answers.ask(otherReads, askedAtMs);
-  for (const question of otherReads) {
-    await answers.ask([question], askedAtMs);
+  for (let rest = otherReads; rest.length > 0;) {
+    const question = await answers.askUntilLate(rest, askedAtMs);
+    if (question === undefined) return;
+    rest = rest.slice(rest.indexOf(question) + 1);
     if (!answers.isNewlyLate(question)) continue;
     // The read of a small file tells a hung pmxcfs from one slow question.
     await answers.ask(CONF_READ);

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import {
   askLine,
+  askLinesUntilLate,
   askPreamble,
   readSections,
   type Answers,
@@ -108,8 +109,19 @@ export class ShellSession {
   }
 
   /** Rejects when the shell has ended or hangs. */
-  async ask(questions: readonly Question[]): Promise<Answers> {
-    const script = `${questions.map((question) => (question.isInline ? askInline(question, this.#mark) : askLine(question))).join('')}echo '${this.#mark} done'\n`;
+  ask(questions: readonly Question[]): Promise<Answers> {
+    return this.#ask(
+      questions.map((question) => (question.isInline ? askInline(question, this.#mark) : askLine(question))).join(''),
+    );
+  }
+
+  /** The questions after the first one that times out have no answer. */
+  askUntilLate(questions: readonly Question[]): Promise<Answers> {
+    return this.#ask(askLinesUntilLate(questions));
+  }
+
+  async #ask(lines: string): Promise<Answers> {
+    const script = `${lines}echo '${this.#mark} done'\n`;
     const end = new RegExp(`${this.#mark} done\\n`);
     return readSections(await this.#request(this.#questions, script, end, SILENT_MS), this.#mark);
   }

@@ -1,8 +1,8 @@
 /** The session that watches a host: what it asks and when, and what it leaves behind. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -12,6 +12,7 @@ import { NO_FILE } from '../../../agent/core/tool-output/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { diskTextOf, type HostReading } from '../../../electron/host/read-host/host-reading.ts';
 import { HostWatcher } from '../../../electron/host/read-host/host-watcher.ts';
+import { SESSION_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { ShellSession } from '../../../electron/host/read-host/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
 import { conf, partition, recorded } from './recorded-cluster.ts';
@@ -77,7 +78,7 @@ test('an idle host is only checked for signs of a change, in one session', async
   );
 });
 
-test('the files of /etc/pve are read one by one only where it is mounted', async (t) => {
+test('a reading takes three round trips, with and without /etc/pve', async (t) => {
   const countRequests = async (mount: number | string): Promise<number> => {
     const { host, watcher } = watchedHost({ ...member(), 'tree-mount': mount });
     t.after(() => watcher.close());
@@ -85,8 +86,7 @@ test('the files of /etc/pve are read one by one only where it is mounted', async
     assert.ok(host.asked.includes('tree-guest-locks'));
     return host.script.split("= done'").length - 1;
   };
-  assert.equal(await countRequests(1), 3);
-  assert.ok((await countRequests('/dev/fuse')) > 9);
+  assert.deepEqual([await countRequests(1), await countRequests('/dev/fuse')], [3, 3]);
 });
 
 /** Polls an idle host for a minute, and resolves to the questions that started a program of Corosync or read /etc/pve. */
@@ -325,7 +325,15 @@ test('a real shell answers while a job runs, passes notifications on, and ends i
   assert.deepEqual(answers.get('start'), { kind: 'said', code: 0, text: 'done' });
   assert.deepEqual(await job, { stdout: 'out\n', stderr: 'error\n', code: 3 });
 
-  session.followQuorum();
+  const series = [
+    { name: 'fails', command: 'exit 1' },
+    { name: 'limited', command: 'true', seconds: 9 },
+    { name: 'late', command: `exit ${TIMED_OUT}`, seconds: 9 },
+    { name: 'skipped', command: 'true' },
+  ];
+  assert.deepEqual([...(await session.askUntilLate(series)).keys()], ['fails', 'limited', 'late']);
+
+  session.followQuorum(5);
   await woken.promise;
   const status = `/proc/${readFileSync(join(folder, 'pid'), 'utf8').trim()}/cmdline`;
   const hasEnded = (): boolean => {
@@ -338,6 +346,22 @@ test('a real shell answers while a job runs, passes notifications on, and ends i
   session.close();
   await closed;
   assert.ok(await until(hasEnded, 10_000, 20));
+});
+
+test('the follower of the quorum passes over the ring that the app has read, and over no other', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'ringmaster-session-'));
+  const countWakes = (...rings: string[]): number => {
+    const lines = rings.map((ring) => `echo 'Ring ID:          ${ring}'; echo 'Quorate:          Yes'\n`).join('');
+    writeFileSync(join(folder.path, 'corosync-quorumtool'), `#!/bin/sh\n${lines}`, { mode: 0o755 });
+    const input = `mark=M\n${SESSION_SHELL}\nfollow_quorum 2d; wait\n`;
+    const output = execFileSync('sh', [], { input, env: { PATH: `${folder.path}:/usr/bin:/bin` }, encoding: 'utf8' });
+    // The end of the tool is a notification too.
+    return output.split('M wake').length - 2;
+  };
+  assert.deepEqual(
+    [countWakes('1.2d'), countWakes('1.12d'), countWakes('1.2d', '1.2d'), countWakes('1/45')],
+    [0, 1, 1, 1],
+  );
 });
 
 test('a refused login is tried at most four times in ten minutes, and a check of another fault does not try it', async (t) => {

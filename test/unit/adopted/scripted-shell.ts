@@ -22,6 +22,7 @@ export function openScriptedShell(
     for (const [, name = ''] of script.matchAll(/(?:\bask '?|= begin )([a-z][a-z-]+)[' ;]/g)) {
       const { code, text } = answer(name);
       stdout.write(`${mark} begin ${name}\n${text}\n${mark} end ${name} ${code}\n`);
+      if (code === 124 && script.includes('&& [ "$ask_code" != 124 ]')) break;
     }
     if (script.includes(`${mark} done`)) stdout.write(`${mark} done\n`);
   });
