@@ -133,10 +133,11 @@ async function main(): Promise<number> {
   bundle.catch((error: unknown) => say(`The agent cannot be installed from here: ${messageOf(error)}`));
   const electron = asked.browser === true ? null : prepareElectron({ say });
   const lab = withLab ? startLab(page, bundle) : null;
+  const visible = lab?.visible ?? during('building the demo', buildDemo);
   // The lab and the first picture need the processors more.
-  void Promise.allSettled([bundle, lab?.up]).then(() => (isCheckout ? writeNotices(page) : undefined));
+  void Promise.allSettled([bundle, visible, lab?.up]).then(() => (isCheckout ? writeNotices(page) : undefined));
   const openApp = async (): Promise<number> => {
-    await Promise.all([page, lab?.visible ?? during('building the demo', buildDemo)]);
+    await Promise.all([page, visible]);
     const shell = await electron?.();
     if (isInterrupted) return 0;
     const instead = (reason: string): void =>
