@@ -1,4 +1,6 @@
 /** Plans a repair with the app, and runs its steps or its printed commands. */
+import { findingKey, withEffects } from '../../agent/core/health/finding.ts';
+import type { RepairRequest } from '../../agent/core/repair/plan-types.ts';
 import { until } from '../../agent/os/wait.ts';
 import type { ReviewedRepair } from '../../electron/host/api.ts';
 import { NODES } from './cluster.ts';
@@ -17,6 +19,12 @@ export interface RepairReport {
   readonly contradiction: string | null;
 }
 
+interface PlannedRepair {
+  readonly clusterId: string;
+  readonly plan: ReviewedRepair;
+  readonly request: RepairRequest;
+}
+
 export const MAX_ACTIONS = 8;
 /** A plan is refused when the cluster has changed since, so a failed repair is planned again. */
 export const MAX_FAILURES = 2;
@@ -27,15 +35,19 @@ export const describePlan = ({ blockers, causes, steps }: ReviewedRepair): strin
     ' | ',
   );
 
-export async function planRepair({ app }: FreshApp): Promise<{ clusterId: string; plan: ReviewedRepair }> {
+export async function planRepair({ app }: FreshApp): Promise<PlannedRepair> {
   const [cluster] = app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length);
   if (cluster === undefined) throw new Error('The app shows no cluster.');
-  return { clusterId: cluster.id, plan: await app.api.planRepair(cluster.id, {}) };
+  // The app leaves an unmanaged resource alone until the administrator selects that fix, and a reboot would not start it.
+  const unmanaged = cluster.findings.flatMap(withEffects).filter(({ fault }) => fault === 'resource-unmanaged');
+  const fixes = Object.fromEntries(unmanaged.map((found) => [findingKey(found), true]));
+  const request = unmanaged.length > 0 ? { fixes } : {};
+  return { clusterId: cluster.id, plan: await app.api.planRepair(cluster.id, request), request };
 }
 
-export async function runPlan({ app }: FreshApp, clusterId: string, plan: ReviewedRepair): Promise<string> {
+export async function runPlan({ app }: FreshApp, { clusterId, plan, request }: PlannedRepair): Promise<string> {
   const approval = { planId: plan.id, confirmed: plan.confirmations.map(({ id }) => id) };
-  const { operation } = await app.api.repair(clusterId, {}, approval);
+  const { operation } = await app.api.repair(clusterId, request, approval);
   const find = () => app.snapshot().operations.find(({ id }) => id === operation);
   await until(() => (find()?.state ?? 'running') !== 'running', OPERATION_MS, 250);
   const step = find()?.steps.find(({ state }) => state === 'running');

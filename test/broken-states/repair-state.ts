@@ -57,7 +57,6 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
   const failures: string[] = [];
   let actions = 0;
   let last = '';
-  let wasRepaired = false;
   let idleSinceMs = performance.now();
   while (actions < MAX_ACTIONS && performance.now() - idleSinceMs < IDLE_MS[target.type]) {
     await session.reconnect();
@@ -67,12 +66,10 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     last = text;
     const hasSteps = typeof found !== 'string' && found.plan.steps.length > 0;
     if (hasSteps) await fixApplications(target, state, found.plan, log);
-    const outcome = hasSteps ? await runPlan(session, found.clusterId, found.plan) : null;
+    const outcome = hasSteps ? await runPlan(session, found) : null;
     if (outcome !== null) log(`repair: ${outcome}`);
     if (outcome !== null && outcome !== 'done' && failures.push(outcome) > MAX_FAILURES) break;
-    const hasFollowed =
-      !hasSteps && typeof found !== 'string' && (await followCommands(target, state, found.plan, followed, log));
-    if (hasSteps || hasFollowed) {
+    if (hasSteps || (typeof found !== 'string' && (await followCommands(target, state, found.plan, followed, log)))) {
       actions += 1;
       idleSinceMs = performance.now();
     }
@@ -80,11 +77,8 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     const hasRecovered = async (): Promise<boolean> => isHealthy(target.type, (await readTools(target)).nodes);
     const hasPlanned =
       typeof found !== 'string' && !hasSteps && found.plan.causes.every(({ kind }) => kind === 'finding');
-    // The tools call an unmanaged resource healthy, and the app may name it only after a worse finding has gone.
-    const isRecovered = await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000);
-    if (isRecovered && !hasSteps && !hasFollowed && (hasPlanned || wasRepaired))
+    if ((await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000)) && (hasSteps || hasPlanned))
       return { isDone: true, isManual: followed.size > 0, last };
-    wasRepaired = isRecovered && hasSteps;
     await sleep(500);
   }
   return { isDone: false, isManual: followed.size > 0, last };

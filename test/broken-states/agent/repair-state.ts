@@ -81,7 +81,7 @@ async function repairUntilHealthy(
       await runStep(target, named.fix, log);
     } else if (plan.steps.length > 0) {
       log(`steps: ${plan.steps.map(({ action, where }) => `${action.kind} ${where}`).join(', ')}`);
-      const result = await runPlan(session, clusterId, plan).catch(messageOf);
+      const result = await runPlan(session, { clusterId, plan, request: {} }).catch(messageOf);
       log(`repair: ${result}`);
       failures += Number(result !== 'done');
       return true;
