@@ -23,7 +23,7 @@ import { buildPackagedApp, electronProgram, whyNoPackagedApp } from '../e2e/pack
 import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
 const STARTS = 5;
-const TARGET_RATIO = 3;
+const TARGET_RATIO = 1.5;
 const RESETS = 3;
 /**
  * The bench waits this long for the demo's first check-up to end. V8 collects the garbage of the start later still, so the idle load
