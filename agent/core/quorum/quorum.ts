@@ -346,9 +346,10 @@ function decideView(state: QuorumState, reports: ReadonlyMap<NodeId, QuorumRepor
   const forcedVotes = all.flatMap((report) => report.forced ?? []);
   const forced = forcedVotes.length > 0 ? Math.max(...forcedVotes) : null;
   const full = Math.max(fullExpected(state), ...(rules.tracking ? all.map((report) => report.expected) : []));
+  const everyone = total + rules.qdevice >= full && total > 0;
   if (base !== null) {
     const expected = Math.max(Math.min(base.expected, full), total);
-    const mayStayLow = rules.lowersExpected || forced !== null;
+    const mayStayLow = (rules.lowersExpected || forced !== null) && !everyone;
     const next = succeed({ ...state, forced }, mayStayLow ? expected : Math.max(expected, full), base, all);
     return startLowering(state, next, base, now);
   }
@@ -360,7 +361,6 @@ function decideView(state: QuorumState, reports: ReadonlyMap<NodeId, QuorumRepor
       : rules.waitForAll
         ? !rules.lowersExpected && isAnyFromQuorate && isMajority(total, full)
         : isMajority(votesOf(rules, rules.lowersExpected ? complete : members), full);
-  const everyone = total + rules.qdevice >= full && total > 0;
   if (majority || everyone) {
     const expected = Math.max(forced !== null && !everyone ? forced : full, total);
     const { ring } = state;

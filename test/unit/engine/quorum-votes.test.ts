@@ -66,6 +66,19 @@ describe('expected N', () => {
     assert.equal(cluster.status(2).expectedVotes, 2);
   });
 
+  test('ends when all nodes are back, although the vote of a QDevice is not among theirs', () => {
+    for (const others of [[2], [2, 3, 4], [2, 3, 4, 5, 6]]) {
+      const cluster = new QuorumCluster({ ...settings(others.length + 1), qdevice: true });
+      cluster.start(1);
+      cluster.regroup([1]);
+      assert.ok(cluster.order(1, { kind: 'expected', votes: 1 }));
+      cluster.start(...others);
+      cluster.regroup([1, ...others]);
+      const { byHand, expectedVotes, quorate } = cluster.status(1);
+      assert.deepEqual([quorate, expectedVotes, byHand], [true, others.length + 2, undefined]);
+    }
+  });
+
   test('applies to joining nodes, and rises with their votes', () => {
     const cluster = whole(5);
     cluster.regroup([1]);
