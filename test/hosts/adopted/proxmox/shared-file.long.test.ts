@@ -122,7 +122,7 @@ done`);
     await hosts.run('hp1', 'echo change > /etc/pve/given-up');
     const isOut = `! corosync-cpgtool | sed -n '/^pve_dcdb_v1/,/^pve_kv/p' | grep -q ' 3 ('`;
     await hosts.run('hp1', `timeout 30 sh -c ${quote(`until ${isOut}; do sleep 1; done`)}`);
-    await assert.rejects(on.plan(withToken(4100)), /is not working on hp3\. Its pmxcfs is not connected the cluster/);
+    await assert.rejects(on.plan(withToken(4100)), /is not working on hp3\. Its pmxcfs is not connected to the others/);
   });
 
   test('whose rollback timers have stopped is rolled back or kept by another app', async (t) => {
