@@ -120,6 +120,10 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
   'add-node': (scene) => join(scene, 'spare1', scene.capture),
   async 'replace-node'(scene) {
     await removeDeadNode(scene);
+    await click(scene.page, /^Recover vm:101/);
+    await scene.page.getByTestId('repair-confirmation').check();
+    await click(scene.page, 'Repair');
+    await scene.page.getByTestId('ended-line').getByText('The repair of demo is complete').waitFor();
     // A removed node with our agent leaves its cluster when it starts, so it stands for the new server.
     await scene.demo.api.labStart('demo3');
     await join(scene, 'demo3');
