@@ -8,7 +8,7 @@ const chosen = process.env['ADMINISTRATOR_SEEDS'];
 if (chosen === undefined) {
   const ofProxmox = [5, 7, 6, 12, 13, 14, 18, 21, 25, 26, 28, 31, 32, 33, 34, 35, 36, 38, 39, 78];
   testSeeds('proxmox', inTurn('seeds of the administrator on Proxmox VE', ofProxmox, 2));
-  testSeeds('agent', inTurn('seeds of the administrator on the agent', [11, 7, 6], 1));
+  testSeeds('agent', inTurn('seeds of the administrator on the agent', [11, 7, 6, 8, 24], 1));
 }
 
 for (const range of chosen?.split(',') ?? []) {

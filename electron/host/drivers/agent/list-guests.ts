@@ -15,7 +15,10 @@ export async function listGuests(context: DriverContext, clusterId: string): Pro
   const { fleet } = context;
   if (isHost(fleet, clusterId)) return listHostGuests(context, clusterId);
   const { members } = fleet.cluster(clusterId);
-  const hosts = fleet.reachableMembers(clusterId);
+  // A removed node that has just started still has the guests that were recovered elsewhere.
+  const hosts = fleet
+    .reachableMembers(clusterId)
+    .filter((host) => members.some(({ hostId, name }) => hostId === host.id || name === nodeOf(host)));
   const asked = await Promise.all(hosts.map((host) => ask(host, [nodeOf(host)])));
   const told = new Set(hosts.flatMap((host, index) => (asked[index]?.ok === true ? [nodeOf(host)] : [])));
   // Ask for nodes without a host too: a removed node may have left guests in the tree.
