@@ -46,7 +46,7 @@ for (const { member, spares, target } of DEMOS) {
       );
       const taken = setValue(request.text, 'totem', 'cluster_name', demo.app.snapshot().clusters[0]?.name ?? '');
       await assert.rejects(demo.api.buildCluster(hostIds, { ...request, text: taken }), /already exists/);
-      await assert.rejects(demo.api.buildCluster([first, first], request), /a host of its own/);
+      await assert.rejects(demo.api.buildCluster([first, first], request), /a separate host/);
       await demo.api.markCluster(hostIds[1] ?? '', { colour: null, readOnly: true });
       await assert.rejects(demo.app.guardedApi().buildCluster(hostIds, request), /read-only mode/);
       await demo.api.markCluster(hostIds[1] ?? '', { colour: null, readOnly: false });
