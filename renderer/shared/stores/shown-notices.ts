@@ -2,10 +2,10 @@
 import { defineStore } from 'pinia';
 import { computed, ref, shallowReactive, watch } from 'vue';
 import type { OperationView, Snapshot } from '../../../electron/host/api.ts';
+import { loadClosedNotices, saveClosedNotices } from './closed-notices.ts';
 import { useFleet } from './fleet.ts';
 import { awaitsRecovery, leavesAtMs, listChanges, listShown } from './notices.ts';
 
-const CLOSED = 'ringmaster.notices.closed';
 const MAX_CLOSED = 100;
 
 export const useNotices = defineStore('notices', () => {
@@ -13,7 +13,7 @@ export const useNotices = defineStore('notices', () => {
   const changes = computed(() => (fleet.snapshot === null ? [] : listChanges(fleet.snapshot)));
   /** When this page saw the latest outcome of each change. */
   const seenMs = shallowReactive(new Map<string, number>());
-  const closed = ref(localStorage.getItem(CLOSED)?.split(' ') ?? []);
+  const closed = ref(loadClosedNotices(localStorage));
   const awaitingRecovery = new Set<string>();
   const nowMs = ref(Date.now());
   const notices = computed(() =>
@@ -53,7 +53,7 @@ export const useNotices = defineStore('notices', () => {
     }
   }
 
-  watch(closed, (ids) => localStorage.setItem(CLOSED, ids.join(' ')));
+  watch(closed, (ids) => saveClosedNotices(localStorage, ids));
   watch(changes, (now, before) => {
     for (const id of seenMs.keys()) if (find(id) === null) seenMs.delete(id);
     for (const { id, isOpen, result, state } of now) {
