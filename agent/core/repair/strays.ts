@@ -7,6 +7,7 @@ import { isOrAre } from '../counted.ts';
 import { roleOf, type StrayRole } from '../health/cluster/identify.ts';
 import { packageOf } from '../health/observation/host-state.ts';
 import { absent, valueOf } from '../health/observation/observation.ts';
+import { quoteAll } from '../shell-word.ts';
 import { formatGuestStop } from '../tool-output/proxmox-guests.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
@@ -123,7 +124,8 @@ function listMissingPackages({ name, node: { observation } }: Stray, reference: 
   const missing = [...['corosync', 'pacemaker'].filter(has).filter(lacks), ...(tools.every(lacks) ? tools : [])];
   if (missing.length === 0) return [];
   const isDebian = /debian|ubuntu/i.test(valueOf(observation.system)?.os ?? '');
-  const how = isDebian ? `, with "apt-get update && apt-get install ${missing.join(' ')} pacemaker-cli-utils"` : '';
+  const command = `apt-get update && apt-get install ${quoteAll(missing)} pacemaker-cli-utils`;
+  const how = isDebian ? `, with "${command}"` : '';
   return [
     `${name} lacks ${listed(missing)}. Install the packages that the other nodes have first${how}. It also needs their resource agents and fence agents.`,
   ];
