@@ -60,7 +60,9 @@ test('a device is tested after connecting, and then hourly, or after an edit if 
 test('a check right after connecting shares the login that has begun, and a later one logs in again', async () => {
   let logins = 0;
   const open = () => {
-    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const stdin = new PassThrough();
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
     let mark = '';
     stdin.setEncoding('utf8').on('data', (script: string) => {
       mark ||= /=[0-9a-f]{24}=/.exec(script)?.[0] ?? '';

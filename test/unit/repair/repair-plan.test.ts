@@ -168,15 +168,6 @@ test('a restart that would lose a quorum of lowered votes is refused unless they
   assert.ok(changesOf(cluster.plan({ missingNodes: 'temporary' })).includes('n1 expect-votes'));
 });
 
-test('a repair that forces quorum with the file of an interrupted apply waits until /etc/pve has that file', () => {
-  const cluster = deadPeer('agent');
-  cluster.node(0).disk = cluster.conf.replace('config_version: 5', 'config_version: 4');
-  assert.deepEqual(changesOf(cluster.plan({ missingNodes: 'temporary' })).slice(-2), [
-    'n1 expect-votes',
-    'n1 publish-file',
-  ]);
-});
-
 test('the plan says what HA will fence and start', () => {
   const lowered = deadPeer('pacemaker').plan({ missingNodes: 'temporary' });
   assert.match(lowered.warnings.join(), /Pacemaker fences n2/);

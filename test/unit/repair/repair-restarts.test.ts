@@ -112,3 +112,13 @@ test('HA is disarmed around the restart of a quorate partition, and the plan nam
   assert.doesNotMatch(changesOf(inquorate).join(), /arm-ha/);
   assert.match(inquorate.warnings.join(), /armed on n1 and n2, which are without quorum, so HA cannot be disarmed/);
 });
+
+test('a repair that forces quorum with the file of an interrupted apply waits until /etc/pve has that file', () => {
+  const cluster = new SimulatedCluster('agent', 2);
+  cluster.powerOff(cluster.node(1));
+  cluster.node(0).disk = cluster.conf.replace('config_version: 5', 'config_version: 4');
+  assert.deepEqual(changesOf(cluster.plan({ missingNodes: 'temporary' })).slice(-2), [
+    'n1 expect-votes',
+    'n1 publish-file',
+  ]);
+});
