@@ -258,10 +258,8 @@ describe('on the demo', () => {
     const buffer = Buffer.from(`# During the split brain\n${file.text}`);
     await show('configuration');
     await page.getByTestId('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer });
-    await page.getByTestId('apply').click();
-    await page.getByTestId('apply-refused').getByText('cannot be changed during a split brain').waitFor();
+    await page.locator('[data-testid="apply"][title^="The cluster has a split brain."]:disabled').waitFor();
     await inAllLooks(view, 'apply-split-brain');
-    await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByRole('button', { name: 'Discard changes' }).click();
     await show('topology');
     await api.labHeal();

@@ -69,8 +69,8 @@ test('the app is calm while the cluster is off or starting, and the start restor
   assert.deepEqual(await bar().getByRole('button').allInnerTexts(), ['Start cluster…']);
   assert.equal(await result().count(), 0, 'the result of the canceled shutdown is replaced');
   assert.deepEqual(
-    demo.app.snapshot().lab?.nodes.map(({ state }) => state),
-    ['stopped', 'stopped', 'stopped', 'running'],
+    demo.app.snapshot().lab?.nodes.flatMap(({ name, state }) => (state === 'running' ? [] : `${name} ${state}`)),
+    ['pve1 stopped', 'pve2 stopped', 'pve3 stopped'],
   );
   await page.getByTestId('cluster-menu').click();
   await page.getByRole('menuitem', { name: 'Start cluster…' }).waitFor();
