@@ -1,6 +1,6 @@
 /** The layouts of a pvereport, an sos report, a crm report and our support bundle. Pure. */
 import { dedent, toPlainLines } from './plain-text.ts';
-import { PVEREPORT_TITLE, splitAtPrompts } from './prompts.ts';
+import { CLUSTER_COMMAND, PVEREPORT_TITLE, splitAtPrompts } from './prompts.ts';
 import { recognizeText } from './recognize.ts';
 import { MAX_LINES, readSection, readSections, type ToolOutput } from './tool-outputs.ts';
 
@@ -172,7 +172,19 @@ function listUnused({ outputs, section: { command }, unused }: ReturnType<typeof
 const listRest = (lines: readonly string[]): string[] =>
   lines.length > MAX_LINES ? [`everything after line ${MAX_LINES}`] : [];
 
-function readPveReport(name: string, lines: readonly string[]): Excerpt {
+const HOST_COMMAND = /^(?:hostname|pveversion|ip )|\/(?:corosync\.conf|interfaces|hosts)\b/;
+
+/** The guests and storages come before the cluster in a report, and may fill the limit by themselves. */
+const keepClusterParts = (lines: readonly string[]): string[] =>
+  splitAtPrompts(lines).flatMap(({ command, first, lines: own }) =>
+    CLUSTER_COMMAND.test(command) || (HOST_COMMAND.test(command) && own.length < MAX_LINES / 3)
+      ? lines.slice(first - 1, first + own.length)
+      : [],
+  );
+
+function readPveReport(name: string, whole: readonly string[]): Excerpt {
+  const isLong = whole.length > MAX_LINES;
+  const lines = isLong ? keepClusterParts(whole) : whole;
   const all = readSections(lines);
   const [hostname, conf] = [/^hostname$/, /^cat \/etc\/pve\/corosync\.conf/].map((pattern) =>
     all.find(({ section }) => pattern.test(section.command)),
@@ -193,7 +205,7 @@ function readPveReport(name: string, lines: readonly string[]): Excerpt {
     name,
     outputs: read.flatMap(({ outputs }) => outputs),
     parts,
-    unused: [...listRest(lines), ...read.flatMap(listUnused)],
+    unused: [...(isLong ? ['the outputs of other commands'] : []), ...listRest(lines), ...read.flatMap(listUnused)],
   };
 }
 

@@ -152,6 +152,19 @@ test('a pvereport has the cluster, its file and the addresses of its node', asyn
   );
 });
 
+test('a pvereport beyond the limit of lines keeps its cluster, wherever its bulk is', async (context) => {
+  const guests = Array.from(
+    { length: 3000 },
+    (_, id) => `# cat /etc/pve/qemu-server/${id}.conf\n${'cores: 2\n'.repeat(11)}`,
+  );
+  const filler = 'filler\n'.repeat(40_000);
+  for (const bulk of [guests.join(''), `# lsblk --ascii\n${filler}`, filler]) {
+    const { nodes, notes } = await review(context, PVEREPORT.replace('==== info', `${bulk}$&`));
+    assert.equal(nodes, 'hp1 member, hp2 member, hp3 member');
+    assert.match(notes ?? '', /the outputs of other commands/);
+  }
+});
+
 test('a crm report has the members that Pacemaker names, and the node whose Corosync does not run', async (context) => {
   const { cluster, nodes } = await review(context, toFiles(CRM_REPORT));
   assert.deepEqual([nodes, cluster.adopted?.manager], ['hp1 member, hp2 member, hp3 absent', 'pacemaker']);
