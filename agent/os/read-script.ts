@@ -9,9 +9,10 @@ export const readScript = (name: string, moduleUrl: string): string =>
 
 /**
  * A file that begins with `# shellcheck shell=` is a part of a command. It loses its first comment, the directives for ShellCheck and
- * its last line end. Any other file stays whole.
+ * its last line end. Any other file stays whole. A copy of the sources on Windows may have CRLF, which sh takes for a part of the line.
  */
-export function trimScript(text: string): string {
+export function trimScript(saved: string): string {
+  const text = saved.replaceAll('\r\n', '\n');
   if (!text.startsWith('# shellcheck shell=')) return text;
   return text.replace(/^(?:#.*\n)+\n?|\n$/g, '').replace(/^ *# shellcheck .*\n/gm, '');
 }
