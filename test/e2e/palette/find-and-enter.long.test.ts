@@ -80,6 +80,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'guests/RollbackDialog': ['rollback snapshot', 'Guests'],
   'guests/hardware/DeviceQuestion': ['detach', 'Guests'],
   'guests/create/FirstLoginDialog': ['create guest', 'Create a guest…'],
+  'ha/FenceDevicesDialog': ['ipmi', 'Set up fencing…'],
   'ha/RecoverGuestsDialog': ['failover', 'High availability'],
   'ha/RuleDialog': ['affinity', 'High availability'],
   'hosts/OtherNodesDialog': ['other nodes', 'Add the other nodes as hosts…'],

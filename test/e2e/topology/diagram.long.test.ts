@@ -173,7 +173,7 @@ test('real Pacemaker and Proxmox VE clusters show what runs where, also in a spl
 test('an outage is marked in the diagram, and the open check has its cause, effect and action', async () => {
   const find = (fault: string): Snapshot => withCluster(findBrokenView('proxmox', fault));
   served.show(find('running-twice'));
-  await shows('health-workloads', /Cause.*running twice: on hp1 and hp3.*Effect.*Both copies.*Action/s);
+  await shows('health-workloads', /Cause.*running twice: on hp1 and hp3.*Effect.*The copies.*Action/s);
   assert.deepEqual(await at('alarm-label').allInnerTexts(), ['Double start', 'Double start']);
   assert.equal(await page.locator('.marked[data-node]').count(), 2);
   await review('running-twice', true);
