@@ -23,7 +23,7 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     writeFileSync(file('pve1', 'root/tiny.raw'), tinyDisk());
     nodes.run(
       'pve1',
-      `mkdir -p /var/lib/vz/template/cache\nset -- /root/tiny\n${TINY_ROOT}tar -C /root/tiny -czf /var/lib/vz/template/cache/tiny.tar.gz .`,
+      `mkdir -p /var/lib/vz/template/cache\nset -- /root/tiny\n${TINY_ROOT}\ntar -C /root/tiny -czf /var/lib/vz/template/cache/tiny.tar.gz .`,
     );
   });
   after(() => nodes.remove());
