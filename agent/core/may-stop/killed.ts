@@ -84,7 +84,8 @@ export function reportKilledResources(ids: readonly string[], node: string): Sto
     `Pacemaker does not manage ${listed(ids)} now, so it would neither stop nor move ${them}. A shutdown or reboot of ${node} would kill whatever is still running.`,
     {
       text: `End maintenance mode or manage ${them} again. Or stop ${them} on ${node} by hand.`,
-      commands: ids.map((id) => `crm_resource --force-stop --resource ${quote(id)}`),
+      // A group stops from its end, so that a service stops before its file system.
+      commands: ids.toReversed().map((id) => `crm_resource --force-stop --resource ${quote(id)}`),
     },
   );
 }

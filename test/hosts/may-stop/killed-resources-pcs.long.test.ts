@@ -32,7 +32,7 @@ test(
 
     await hp1.run('pcs property set maintenance-mode=true');
     const answer = await waitForStopAnswer(app, node, /^No: Pacemaker would not stop 3 resources first\./);
-    await node.run((/"(crm_resource .*?)"/.exec(answer)?.[1] ?? assert.fail(answer)).replace('ID', 'app'));
+    await node.run(/"(crm_resource [^"]* app)"/.exec(answer)?.[1] ?? assert.fail(answer));
     await node.reboot();
     const runs = (await cluster.lab.readRuns()).filter(({ id }) => id !== 'db');
     assert.deepEqual(runs.map(({ id, wasKilled }) => `${id} ${wasKilled}`).sort(), ['address true', 'app false']);
