@@ -1,6 +1,8 @@
 /** The hosts of a `PveCluster` by their names, as the app and corosync.conf know them. Scripts run on the console. */
 import assert from 'node:assert/strict';
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { quote } from '../../../agent/core/shell-word.ts';
 import type { HostAddress } from '../../../electron/host/api.ts';
 import { must, type Ran } from '../../../electron/lab/run.ts';
@@ -20,7 +22,10 @@ export class PveHosts {
   private constructor(cluster: PveCluster) {
     this.cluster = cluster;
     // The app has its own copy, so that the new key of a reinstalled host is unknown to it.
-    this.paths = { knownHosts: `${cluster.lab.knownHostsFile}.app` };
+    // SQLite, which locks that copy, cannot open a path through /proc/PID/root as the lab's files have.
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-known-hosts-'));
+    process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+    this.paths = { knownHosts: join(folder, 'known_hosts') };
     copyFileSync(cluster.lab.knownHostsFile, this.paths.knownHosts);
   }
 
