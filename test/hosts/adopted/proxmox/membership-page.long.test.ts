@@ -84,7 +84,9 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     await at('host-hp2').dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
     await waitUntilReady('hp2');
     await openScreen('Configuration');
-    // The build has left the editor with the diagram alone.
+    // The build has left the editor on its drawing, with the diagram alone.
+    await page.getByText('Cluster virt', { exact: true }).click();
+    await page.getByText('corosync.conf of virt').waitFor();
     await at('edit-tab').click();
     const node = `node {\nname: hp3\nnodeid: 7\nring0_addr: ${hosts.address('hp3')}\n}\n`;
     await replaceDraft(page, setValue(await readConf(), 'totem', 'token', '4000').replace('nodelist {\n', `$&${node}`));
