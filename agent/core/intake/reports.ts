@@ -174,7 +174,10 @@ const listRest = (lines: readonly string[]): string[] =>
 
 const HOST_COMMAND = /^(?:hostname|pveversion|ip )|\/(?:corosync\.conf|interfaces|hosts)\b/;
 
-/** The guests and storages come before the cluster in a report, and may fill the limit by themselves. */
+/**
+ * Keeps only the outputs about the cluster and the host's network. A pvereport lists its guests and storages first, and they alone may
+ * exceed MAX_LINES. A very long output about the host is dropped whole, because a part of it could suggest that an address is missing.
+ */
 const keepClusterParts = (lines: readonly string[]): string[] =>
   splitAtPrompts(lines).flatMap(({ command, first, lines: own }) =>
     CLUSTER_COMMAND.test(command) || (HOST_COMMAND.test(command) && own.length < MAX_LINES / 3)

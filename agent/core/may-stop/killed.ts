@@ -84,7 +84,7 @@ export function reportKilledResources(ids: readonly string[], node: string): Sto
     `Pacemaker does not manage ${listed(ids)} now, so it would neither stop nor move ${them}. A shutdown or reboot of ${node} would kill whatever is still running.`,
     {
       text: `End maintenance mode or manage ${them} again. Or stop ${them} on ${node} by hand.`,
-      // A group stops from its end, so that a service stops before its file system.
+      // The commands are in reverse order, as Pacemaker stops a resource group: a service must stop before the file system that it uses.
       commands: ids.toReversed().map((id) => `crm_resource --force-stop --resource ${quote(id)}`),
     },
   );

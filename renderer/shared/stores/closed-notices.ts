@@ -1,7 +1,7 @@
-/** Stores the IDs of the results that the user has closed. */
+/** Remembers in the browser which result notices the user has closed, so that they do not appear again after a reload. */
 
 const KEY = 'ringmaster.notices.closed';
-/** Release 0.5.0 had one list for drills, and one for rolling runs. */
+/** Release 0.5.0 stored the closed notices under these keys. They are read until KEY has been written for the first time. */
 const FORMER_KEYS = ['ringmaster.drill.closed', 'ringmaster.rolling.closed'];
 
 export const loadClosedNotices = (storage: Storage): string[] =>

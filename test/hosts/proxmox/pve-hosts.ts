@@ -22,7 +22,7 @@ export class PveHosts {
   private constructor(cluster: PveCluster) {
     this.cluster = cluster;
     // The app has its own copy, so that the new key of a reinstalled host is unknown to it.
-    // SQLite, which locks that copy, cannot open a path through /proc/PID/root as the lab's files have.
+    // The copy is in a temporary folder, because the app locks it with SQLite, which cannot open the lab's paths below /proc/PID/root.
     const folder = mkdtempSync(join(tmpdir(), 'ringmaster-known-hosts-'));
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
     this.paths = { knownHosts: join(folder, 'known_hosts') };

@@ -1,6 +1,6 @@
 /**
- * Tests that the present program opens the formats that release d9689c5d7 added or extended. test/fixtures/formats/README.md says how it
- * wrote them. test/unit/operations/migration.test.ts has its drills, and the app's records of a rolling run and a shutdown.
+ * Tests that data stored by release 0.5.0 (d9689c5d7) still opens. test/fixtures/formats/README.md describes the fixtures.
+ * The app's records of drills, rolling runs and shutdowns are tested in test/unit/operations/migration.test.ts.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -51,7 +51,7 @@ for (const directory of [settings, join(work, 'app')]) settingsIn(directory);
 
 const readText = (path: string): string => readFileSync(join(work, path), 'utf8');
 
-/** Groups the readings as the app does, so the cluster gets its lasting ID. */
+/** Lists the findings of the hosts' cluster. It uses the app's own cluster IDs, because acknowledgements are stored by that ID. */
 function listFindings(readings: readonly HostReading[], acknowledgedOn: (id: string) => Acknowledgement[] = () => []) {
   const ids = new ClusterIds({ directory: settings, isWritable: true, warn: assert.fail });
   const reports = readings.map((reading, index) => ({ ...reportOf(`db${index + 1}`, reading), lab: false }));
@@ -61,7 +61,7 @@ function listFindings(readings: readonly HostReading[], acknowledgedOn: (id: str
 
 describe('an acknowledgement', () => {
   const NOW_S = 1_700_000_000;
-  // A fencing counts only if the node has booted since.
+  // The node reports an uptime of 30 s, because the app shows a fencing only if the node has booted after it.
   const now = said(`${NOW_S}\n30 3\n`);
   const inApp = (id: string): Acknowledgement[] => new Acknowledgements(settings).of(id);
 
@@ -129,7 +129,7 @@ describe('the hold after a split brain', () => {
 describe('a shutdown', () => {
   const record = new OperationStore(join(work, 'app')).get('0a1b2c3d4e5f')?.shutdown ?? assert.fail('no record');
 
-  /** The job's folder stands for every node. The job has recorded the boot ID `first`. */
+  /** Reads the stored shutdown job of `stage` as the answer of every node. A `bootId` other than `first` means that the node has rebooted. */
   function follow(stage: string, bootId: string, unitState: string) {
     const bootFile = join(work, 'boot_id');
     writeFileSync(bootFile, `${bootId}\n`);
@@ -161,7 +161,7 @@ describe('a shutdown', () => {
   });
 
   test('keeps the agent from starting guests at the next boot', () =>
-    // A damaged file gives an empty list too, but with the present time.
+    // `sinceMs: 0` proves that the file was read: an unreadable file also gives no pending guests, but with the current time.
     assert.partialDeepStrictEqual(readBootStarts({ run: join(work, 'run') }), {
       sinceMs: 0,
       isSettled: true,

@@ -84,7 +84,7 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     await at('host-hp2').dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
     await waitUntilReady('hp2');
     await openScreen('Configuration');
-    // The build has left the editor on its drawing, with the diagram alone.
+    // After a build, Configuration still shows the diagram of the drawn file. This test needs the text of the running cluster's file.
     await page.getByText('Cluster virt', { exact: true }).click();
     await page.getByText('corosync.conf of virt').waitFor();
     await at('edit-tab').click();
