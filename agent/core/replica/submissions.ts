@@ -48,6 +48,19 @@ const HEADER_BYTES = 128;
 const isAnotherFile = (file: MeantFile | null, { tree }: ReplicatedState): boolean =>
   file !== null && tree.pathOf(file.inode) !== file.path;
 
+/** Limits how far a session is ahead of the clock. A forced quorum has an epoch above 2 ** 44. */
+const EPOCH_OFFSETS = 2 ** 16;
+
+/**
+ * Returns a session above those of the node's former processes. With an equal one, new operations would count as applied, and
+ * be acknowledged without effect. The clock may have been set back, and the node's disk may lack its own last operations, so the
+ * agreed state decides. That state may lack them too; the epoch then makes the difference, because each process has another first one.
+ */
+function chooseSession({ self, session }: Pick<ReplicaConfig, 'self' | 'session'>, state: ReplicatedState): number {
+  const last = state.lastOperations().find(({ node }) => node === self)?.session ?? 0;
+  return Math.max(session, last + 1 + (state.version.epoch % EPOCH_OFFSETS));
+}
+
 export type SubmissionEffect = Extract<ReplicaEffect, { kind: 'answer' | 'multicast' }>;
 
 export class Submissions {
@@ -59,6 +72,8 @@ export class Submissions {
   private inFlight = 0;
   /** No submission with a smaller counter is queued. */
   private firstQueued = 1;
+  /** Tells these operations from those of the node's former processes. Null until the first epoch: nothing is sent before it. */
+  private session: number | null = null;
 
   constructor(
     config: Pick<ReplicaConfig, 'self' | 'session' | 'inFlightBytes'>,
@@ -133,7 +148,8 @@ export class Submissions {
 
   /** An epoch begins with `state`: an operation that it contains was carried out, any other is sent (again). */
   epochBegun(round: RoundId, state: ReplicatedState): void {
-    const { self, session } = this.config;
+    const { self } = this.config;
+    const session = (this.session ??= chooseSession(this.config, state));
     for (const submission of this.byCounter.all.values()) {
       if (state.contains(self, session, submission.counter)) {
         submission.progress = { kind: 'delivered', errno: null, needs: state.version };
@@ -151,8 +167,9 @@ export class Submissions {
 
   /** Sends queued operations in the order of submission, up to MAX_IN_FLIGHT. */
   sendQueued({ tag, round }: RoundId): void {
-    const { session, inFlightBytes = MAX_IN_FLIGHT } = this.config;
-    if (this.firstQueued === this.nextCounter) return;
+    const { config, session } = this;
+    const { inFlightBytes = MAX_IN_FLIGHT } = config;
+    if (session === null || this.firstQueued === this.nextCounter) return;
     const floor = this.floor();
     this.firstQueued = Math.max(this.firstQueued, floor);
     for (; this.firstQueued < this.nextCounter; this.firstQueued += 1) {
@@ -182,7 +199,7 @@ export class Submissions {
 
   /** The submission that this message carries; undefined for another node's. */
   find(sender: number, message: OperationMessage): Submission | undefined {
-    const isOwn = sender === this.config.self && message.session === this.config.session;
+    const isOwn = sender === this.config.self && message.session === this.session;
     return isOwn ? this.byCounter.get(message.counter) : undefined;
   }
   delivered(submission: Submission, errno: Errno | null, needs: Version): void {

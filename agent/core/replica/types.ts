@@ -88,7 +88,7 @@ export interface ReplicaConfig {
   readonly self: NodeId;
   /** `local`: the node belongs to no cluster, and operations apply at once. */
   readonly mode: 'local' | 'cluster';
-  /** A new number at every start of the process: a counter on disk, or milliseconds since 1970. */
+  /** The start of the process, in milliseconds since 1970. The replica raises it above the sessions of former processes. */
   readonly session: number;
   readonly hash: Hash;
   /** Without it, states are transferred uncompressed. */

@@ -86,7 +86,6 @@ export class ReplicaNodes implements Application {
   readonly isBesideCorosync: boolean;
   /** The nodes whose firewall drops what comes on that way. An agent of an older release looks the same. */
   readonly firewalled = new Set<NodeId>();
-  private sessions = 0;
   private asks = 0;
 
   constructor(simulation: Simulation, options: ReplicaNodesOptions = {}) {
@@ -150,12 +149,12 @@ export class ReplicaNodes implements Application {
   // --- the application ---
 
   started(node: SimulatedNode): void {
-    this.sessions += 1;
     const image = this.disk(node).image();
     const opened = Replica.open({
       self: node.id,
       mode: 'cluster',
-      session: this.sessions,
+      // The clock stands still, so that only the replica keeps its sessions apart.
+      session: 1,
       hash: sha,
       image,
       outcomeTimeoutMs: OUTCOME_TIMEOUT_MS,

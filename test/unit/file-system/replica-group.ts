@@ -149,7 +149,8 @@ export class Group {
     const opened = Replica.open({
       self: node.id,
       mode: 'cluster',
-      session: node.process,
+      // The clock stands still, as on a machine whose clock starts at the same time after every boot.
+      session: 1,
       hash: sha,
       image: node.isOlder ? withoutProvenance : node.image,
       // The corosync.conf of these tests has the votes as JSON, or none.
