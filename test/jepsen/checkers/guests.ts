@@ -53,6 +53,8 @@ interface Step {
 
 /** A listing this long after the last move must equal the final state. Milliseconds. */
 const AFTER_MS = 20_000;
+/** A violation lists the moves that ended up to this long before it. Milliseconds. */
+const NEAR_MS = 1_000;
 
 function moves({ operations, finals, placed }: History): string[] {
   const byGuest = grouped(only(operations, 'move'), ({ action }) => action.key);
@@ -65,13 +67,20 @@ function moves({ operations, finals, placed }: History): string[] {
       ...done.map(stepOfMove),
       ...reads.filter(({ begun, ended }) => from <= ended && begun <= to).flatMap((read) => stepOfRead(read, key)),
     ].sort((left, right) => left.begun - right.begun);
-    const start = placed[key];
-    const end = finals[0]?.guests[key]?.[0] ?? null;
-    if (start !== undefined && linearizable(steps, start, end)) return [];
-    return [
-      `guest ${key}, first at ${start} and at last at ${end}, cannot have moved so: ${done.map(told).join('; ')}`,
-    ];
+    const stuck = findDeadEnd(steps, placed[key] ?? 'no place', finals[0]?.guests[key]?.[0] ?? null);
+    return stuck === null ? [] : describeDeadEnd(key, stuck, list);
   });
+}
+
+/** Each operation gets a line of its own, because the summary of a test run shortens long lines. */
+function describeDeadEnd(key: string, { next, place }: DeadEnd, all: readonly Of<'move'>[]): string[] {
+  if (next === undefined) return [`guest ${key} is not at ${place} at the end, where its moves have left it`];
+  const { begun, ended, operation } = next;
+  const near = all.filter((move) => move.begun <= ended && begun - NEAR_MS <= move.ended && move !== operation);
+  return [
+    `guest ${key} is at ${place}, which contradicts ${told(operation)}`,
+    ...near.toReversed().map((move) => `before or during it: ${told(move)}`),
+  ];
 }
 
 const stepOfMove = (move: Of<'move'>): Step => ({
@@ -88,25 +97,34 @@ function stepOfRead(read: Of<'locate'>, key: string): Step[] {
   return [{ begun: read.begun, ended: read.ended, operation: read, apply: (place) => (place === seen ? place : null) }];
 }
 
-/** Is there an order of these steps from `start` to `end`? Steps without a known outcome may be left out. */
-function linearizable(steps: readonly Step[], start: GuestLocation, end: GuestLocation | null): boolean {
+/** Where the longest possible order ends. */
+interface DeadEnd {
+  readonly place: GuestLocation;
+  /** The step that would have to follow; undefined when only the final place is wrong. */
+  readonly next: Step | undefined;
+}
+
+/** Null when these steps have an order from `start` to `end`. Steps without a known outcome may be left out. */
+function findDeadEnd(steps: readonly Step[], start: GuestLocation, end: GuestLocation | null): DeadEnd | null {
   const certain = steps.filter(({ ended }) => ended !== Infinity).length;
   const tried = new Set<string>();
+  let farthest = { left: Infinity, place: start, next: steps[0] };
   const search = (done: ReadonlySet<number>, place: GuestLocation, left: number): boolean => {
     if (left === 0 && (end === null || place === end)) return true;
     const key = `${place} ${[...done].sort((a, b) => a - b).join()}`;
     if (tried.has(key)) return false;
     tried.add(key);
-    let firstEnd = Infinity;
-    for (const [at, { ended }] of steps.entries()) if (!done.has(at)) firstEnd = Math.min(firstEnd, ended);
+    let next: Step | undefined;
+    for (const [at, step] of steps.entries()) if (!done.has(at) && step.ended < (next?.ended ?? Infinity)) next = step;
+    if (left < farthest.left) farthest = { left, place, next };
     for (const [at, step] of steps.entries()) {
-      if (step.begun > firstEnd) break;
+      if (step.begun > (next?.ended ?? Infinity)) break;
       if (done.has(at)) continue;
-      const next = step.apply(place);
-      if (next === null) continue;
-      if (search(new Set([...done, at]), next, step.ended === Infinity ? left : left - 1)) return true;
+      const after = step.apply(place);
+      if (after === null) continue;
+      if (search(new Set([...done, at]), after, step.ended === Infinity ? left : left - 1)) return true;
     }
     return false;
   };
-  return search(new Set(), start, certain);
+  return search(new Set(), start, certain) ? null : farthest;
 }

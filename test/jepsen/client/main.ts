@@ -26,7 +26,12 @@ export interface ClientSettings {
 }
 
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
-const say = (line: Event | object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
+/**
+ * Resolves when the kernel has the line. While the pipe is full, Node keeps lines in memory, and a power cut would remove an
+ * action from the history although it was done.
+ */
+const say = (line: Event | object): Promise<unknown> =>
+  new Promise((resolve) => process.stdout.write(`${JSON.stringify(line)}\n`, resolve));
 
 /**
  * The names change with time, so that something that a fault leaves behind (a lock nobody releases) does not block the
@@ -68,10 +73,10 @@ class Worker {
       ? 200_000
       : 100 + this.#chance.below(this.#chance.happens(0.5) ? 900 : 20_000);
     const size = action.f === 'append' ? Math.min(length, 2_000) : length;
-    say({ type: 'invoke', time: now(), process: this.#name, node, action } satisfies Event);
+    await say({ type: 'invoke', time: now(), process: this.#name, node, action } satisfies Event);
     const done = await this.#mount.run(action, size);
     const event: Event = { ...done, time: now(), process: this.#name };
-    say(event);
+    await say(event);
     // While nothing is mounted each action fails at once: the pause avoids a busy loop.
     if (event.type !== 'ok') await sleep(20);
     return event;
@@ -162,7 +167,7 @@ async function setUp({ nodes, registers, guests }: ClientSettings): Promise<void
     const path = `/etc/pve/nodes/${nodes[number % nodes.length]}/qemu-server/${key}.conf`;
     await writeFile(path, `name: guest${key}\n`, { flag: 'wx' }).catch(unlessThere);
   }
-  say({ ready: (await readdir(`/etc/pve/${FOLDER}`)).length });
+  await say({ ready: (await readdir(`/etc/pve/${FOLDER}`)).length });
 }
 
 const [mode, text = '{}'] = process.argv.slice(2);
@@ -170,7 +175,7 @@ const settings = JSON.parse(text) as ClientSettings; // written by clients.ts, n
 const mount = new Mount();
 if (mode === 'setup') await setUp(settings);
 else if (mode === 'barrier') await mount.sync().then(() => say({}));
-else if (mode === 'final') say({ final: await mount.final(settings.node) });
+else if (mode === 'final') await say({ final: await mount.final(settings.node) });
 else {
   let stop = false;
   process.stdin.on('data', () => (stop = true));
