@@ -126,7 +126,7 @@ function steadyEnd(ends: readonly number[], knownMs: number | null): number | nu
 
 /** Null when the trial is over. */
 function phaseOf(
-  { apply, configVersion, health, quorum, writability }: ClusterState,
+  { apply, configVersion, health, quorum }: ClusterState,
   reports: readonly TrialReport[],
   known: ConfTrial | null,
   { hasClock, lost }: { readonly hasClock: boolean; readonly lost: readonly ClusterMember[] },
@@ -155,13 +155,17 @@ function phaseOf(
     reports.some(isTimerAtWork) ||
     lost.some(answers) ||
     !quorum.quorate ||
-    writability === 'read-only' ||
+    reports.some(isCatchingUp) ||
     (known.before.isSound && lost.length === 0 && !health.isSound);
   return isRecovering ? 'revert' : null;
 }
 
 const isTimerAtWork = ({ observation: { trial } }: TrialReport): boolean =>
   trial.state === 'known' && trial.value.decided === 'reverted' && trial.value.outcome === '';
+
+/** The next report of such a node may name the apply again, from a copy of /etc/pve that lacks its end. The trial would begin anew. */
+const isCatchingUp = ({ report }: TrialReport): boolean =>
+  report !== null && report.fileSystem?.writability.kind !== 'writable';
 
 const answers = ({ status }: ClusterMember): boolean => status.responds === true;
 

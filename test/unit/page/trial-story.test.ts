@@ -36,21 +36,28 @@ interface Scene extends Pick<InventedCluster, 'apart' | 'behind' | 'brokenLink' 
   readonly apply?: readonly [OpenApply['phase'], number | null];
   readonly report?: Partial<NodeReport>;
   readonly membershipMs?: number;
+  /** The latest report of this node is from the scene before. */
+  readonly stale?: number;
 }
 
 /** The returned function shows the app three nodes at a second, and says what the page tells then. */
 function watching() {
   let view: ClusterState | null = null;
-  const at = (second: number, { apply, report, membershipMs = 13_030, ...scene }: Scene): string => {
+  const latest = new Map<number, { readonly report: NodeReport; readonly reportedMs: number }>();
+  const at = (second: number, { apply, report, membershipMs = 13_030, stale, ...scene }: Scene): string => {
     const nowMs = second * 1000;
     const [phase, dueS] = apply ?? [];
     const remainingMs = typeof dueS === 'number' ? Math.max(0, dueS * 1000 - nowMs) : null;
     const own = { ...report, apply: phase === undefined ? null : { ...APPLY, phase, remainingMs, membershipMs } };
+    for (const node of ALL.filter((one) => one !== stale))
+      latest.set(node, {
+        report: inventedReport({ name: 'prod', nodes: 3, engine: 'totem', ...scene, report: own }, node),
+        reportedMs: nowMs,
+      });
     const reports = ALL.map((node) => ({
       hostId: `h${node}`,
       reachable: scene.off?.includes(node) !== true,
-      report: inventedReport({ name: 'prod', nodes: 3, engine: 'totem', ...scene, report: own }, node),
-      reportedMs: nowMs,
+      ...(latest.get(node) ?? assert.fail()),
       heardMs: nowMs,
     }));
     view = clusterView('prod', 'prod', reports, [], view, nowMs) ?? assert.fail();
@@ -88,6 +95,21 @@ test('a ring that is still forming is not called broken, and one that stays apar
   );
   assert.equal(endWith(UNKNOWN), 'Version 14 was not confirmed, and its rollback has not been verified yet.');
 });
+
+for (const [state, scene] of Object.entries<Scene>({
+  'had rolled back by its own clock': { apply: ['effect', 20] },
+  'could not read the apply': {},
+  'got no answer from pmxcfs': { report: { fileSystem: null } },
+})) {
+  test(`the trial does not end and begin again because of an old report of a node that ${state}`, () => {
+    const { at } = watching();
+    at(0, { apply: ['effect', 20], apart: [3] });
+    at(21, { ...scene, apart: [3], behind: ALL });
+    const told = [at(22, { behind: ALL, stale: 3 }), at(23, { apply: ['effect', null], behind: ALL })];
+    for (const words of told) assert.match(words, /Rolling back to version 13 now/);
+    assert.equal(at(24, { behind: ALL }), 'no trial');
+  });
+}
 
 test('a ring that forms late takes the blame off the version', () => {
   const { at } = watching();
