@@ -114,7 +114,7 @@ async function stampOfPackage(): Promise<Stamp> {
 /** Covers everything that determines the bytes of program.tar.gz. */
 async function stampOfSources(others: readonly string[]): Promise<Stamp> {
   const recipeHash = createHash('sha256');
-  for (const name of ['agent-program.ts', 'agent-runtime.ts', 'archive.ts', 'script-files.ts'])
+  for (const name of ['agent-program.ts', 'agent-runtime.ts', 'archive.ts', 'loads-when-used.ts', 'script-files.ts'])
     recipeHash.update(await readFile(join(project, 'build', name)));
   const recipe = recipeHash.digest('hex');
   const hash = createHash('sha256').update([recipe, ...others].join());

@@ -12,6 +12,7 @@ import { withValues } from '../agent/core/shell-word.ts';
 import { SMALL_BUNDLES } from '../agent/cli/small-bundles/list.ts';
 import type { Arch } from './agent-runtime.ts';
 import { writeArchive, type Archive, type TarEntry } from './archive.ts';
+import { loadsWhenUsed } from './loads-when-used.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { agentNotices, NOTICES_FILE } from './notices/text.ts';
 import { project } from './project.ts';
@@ -113,27 +114,11 @@ const bundledModule = (entry: string, define: Readonly<Record<string, string>>):
     },
   });
 
-/**
- * esbuild moves every import of a Node module to the top of the file, where each command pays for it: node:http alone brings undici.
- * Through `require` these modules load only with the code that uses them. A module that only dropped code has imported is left out.
- */
-const loadsWhenUsed: Plugin = {
-  name: 'loads-when-used',
-  setup(plugin) {
-    plugin.onResolve({ filter: /^node:(https?|tls|readline(\/promises)?)$/ }, ({ kind, path }) =>
-      kind === 'import-statement' ? { path, namespace: 'required', sideEffects: false } : undefined,
-    );
-    plugin.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false }));
-    plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
-      contents: `module.exports = require('${path}');`,
-    }));
-  },
-};
-
-/** Importing a file of the agent has no effect, so a small bundle can leave out each file whose exports it does not use. */
+/** Importing a file of the agent or a module of Node has no effect, so a small bundle can leave out each one whose exports it does not use. */
 const dropsUnusedFiles: Plugin = {
   name: 'drops-unused-files',
   setup(plugin) {
+    plugin.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false }));
     plugin.onResolve({ filter: /^\.\.?\/.*\.ts$/ }, ({ path, resolveDir }) => ({
       path: join(resolveDir, path),
       sideEffects: false,

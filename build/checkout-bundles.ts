@@ -9,7 +9,9 @@ export const describeBuild = (name: BundleName): Build => ({
   root,
   recordFile: `dist/command/${name}-record.json`,
   outputs: [`dist/command/${name}.cjs`],
-  extraInputs: ['agent-program', 'ascii', 'command-bundle', 'script-files'].map((file) => `build/${file}.ts`),
+  extraInputs: ['agent-program', 'ascii', 'command-bundle', 'loads-when-used', 'script-files'].map(
+    (file) => `build/${file}.ts`,
+  ),
 });
 
 /** Builds the bundle if a source has changed, and returns its path. Null in a checkout that this user cannot write to. */

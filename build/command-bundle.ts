@@ -10,6 +10,7 @@ import { recordBuild } from './build-record.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { describeBuild, type BundleName } from './checkout-bundles.ts';
 import COMMANDS from './commands.json' with { type: 'json' };
+import { loadsWhenUsed } from './loads-when-used.ts';
 import { scriptFiles } from './script-files.ts';
 import { project } from './project.ts';
 
@@ -33,7 +34,7 @@ export async function buildCommand(file: string): Promise<string[]> {
     // V8 keeps the whole text in memory.
     minifyWhitespace: true,
     external: OPTIONAL_MODULES,
-    plugins: [scriptFiles],
+    plugins: [loadsWhenUsed, scriptFiles],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `${WRAPPER}'use strict';const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
     footer: { js: '})' },

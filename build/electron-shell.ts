@@ -6,6 +6,7 @@ import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
+import { loadsWhenUsed } from './loads-when-used.ts';
 import { scriptFiles } from './script-files.ts';
 import { project } from './project.ts';
 
@@ -34,13 +35,6 @@ const cryptoOfSsh2: Plugin = {
     ),
 };
 
-/** The app uses no HTTP agent of ssh2, and they would load Node's http and https at each start. */
-const withoutHttpAgents: Plugin = {
-  name: 'without-http-agents',
-  setup: (bundler) =>
-    bundler.onLoad({ filter: /[\\/]ssh2[\\/]lib[\\/]http-agents\.js$/ }, () => ({ contents: 'module.exports = {};' })),
-};
-
 const BUNDLE_URL = `const bundleUrl = require('node:url').pathToFileURL(__filename).href;`;
 
 /** main.cjs runs back-end.cjs with `loadBundle()` when it needs it. A module that both import is in both, so it must keep no state. */
@@ -64,7 +58,7 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
       outdir,
       entryPoints: [join(project, 'electron', `${name}.ts`)],
       external: ['electron', ...OPTIONAL_MODULES],
-      plugins: [cryptoOfSsh2, withoutHttpAgents, scriptFiles],
+      plugins: [cryptoOfSsh2, loadsWhenUsed, scriptFiles],
       define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     });
     const file = join(outdir, `${name}.cjs`);

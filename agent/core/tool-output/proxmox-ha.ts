@@ -1,5 +1,5 @@
 /** Reads the HA state of a Proxmox VE node: its own watchdog, and its copy of the manager's status. Pure. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 
 /**
  * watchdog-mux keeps this directory while the LRM or the CRM has the watchdog open. The manager's status cannot tell that: an LRM
@@ -85,16 +85,16 @@ export interface ProxmoxHa {
 
 /** flush_master_status and handle_disarm in src/PVE/HA/Manager.pm. */
 const managerStatus = z.looseObject({
-  timestamp: z.coerce.number().optional(),
-  master_node: z.string().nullish(),
-  disarm: z.looseObject({ state: z.string(), mode: z.string().nullish() }).nullish(),
-  node_request: z.record(z.string(), z.looseObject({ maintenance: z.unknown().optional() })).nullish(),
-  service_status: z
-    .record(
+  timestamp: z.optional(z.coerce.number()),
+  master_node: z.nullish(z.string()),
+  disarm: z.nullish(z.looseObject({ state: z.string(), mode: z.nullish(z.string()) })),
+  node_request: z.nullish(z.record(z.string(), z.looseObject({ maintenance: z.optional(z.unknown()) }))),
+  service_status: z.nullish(
+    z.record(
       z.string(),
-      z.looseObject({ node: z.string().nullish(), state: z.string().nullish(), running: z.unknown().optional() }),
-    )
-    .nullish(),
+      z.looseObject({ node: z.nullish(z.string()), state: z.nullish(z.string()), running: z.optional(z.unknown()) }),
+    ),
+  ),
 });
 
 /** Null when the text is not /etc/pve/ha/manager_status. */

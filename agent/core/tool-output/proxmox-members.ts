@@ -1,5 +1,5 @@
 /** Reads what pmxcfs says about its cluster, and what Corosync says about pmxcfs. Pure. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { NO_FILE } from './sections.ts';
 
 export interface PmxcfsView {
@@ -22,10 +22,11 @@ export interface PmxcfsView {
 const members = z.looseObject({
   nodename: z.string(),
   version: z.number(),
-  cluster: z.looseObject({ quorate: z.number() }).optional(),
-  nodelist: z
-    .record(z.string(), z.looseObject({ id: z.number(), online: z.number(), ip: z.string().nullish() }))
-    .default({}),
+  cluster: z.optional(z.looseObject({ quorate: z.number() })),
+  nodelist: z._default(
+    z.record(z.string(), z.looseObject({ id: z.number(), online: z.number(), ip: z.nullish(z.string()) })),
+    {},
+  ),
 });
 
 /** Throws when the text is not /etc/pve/.members. */

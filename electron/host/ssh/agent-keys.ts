@@ -108,50 +108,45 @@ let signatures = 0;
 export const isAgentSigning = (): boolean => signatures > 0;
 
 /** Each key is a method of its own, so that the login can go on with another method once the server has accepted one. */
-class OneKeyAgent extends ssh2.BaseAgent {
-  readonly #socket: string;
-  readonly #key: AgentKey;
-  readonly #listener: SigningListener;
-
-  constructor(socket: string, key: AgentKey, listener: SigningListener) {
-    super();
-    this.#socket = socket;
-    this.#key = key;
-    this.#listener = listener;
-  }
-
-  override getIdentities(done: (error?: Error, keys?: ParsedKey[]) => void): void {
-    const key = heldByAgent(this.#key.shown);
-    done(undefined, [this.#key.usesSha512 ? withSha512(key) : key]);
-  }
-
-  override sign(_key: unknown, data: Buffer, options: SigningRequestOptions | SignCallback, done?: SignCallback): void {
-    const [hash, answer] = typeof options === 'function' ? ['', options] : [options.hash ?? '', done];
-    const { held, name, usesSha512 } = this.#key;
-    const listener = this.#listener;
-    const flags = Buffer.from([0, 0, 0, RSA_FLAGS[usesSha512 ? 'sha512' : hash] ?? 0]);
-    const request = Buffer.concat([Buffer.from([SIGN_REQUEST]), asField(held), asField(data), flags]);
-    const problem = isHardwareKey(held)
-      ? `The hardware key ${name} did not sign the login request. Plug it in, try again, and touch it when it blinks.`
-      : `The SSH agent did not sign the login request with the key ${name}.`;
-    listener.signs(isHardwareKey(held) ? name : null);
-    signatures += 1;
-    void askAgent(this.#socket, request, SIGN_RESPONSE, listener.over)
-      .then((reader) => reader.string())
-      .catch(() => null)
-      .then((signature) => {
-        signatures -= 1;
-        if (listener.over.aborted) return;
-        listener.signed(signature === null ? problem : null);
-        if (signature === null) answer?.(new Error(problem));
-        else answer?.(null, signature);
-      });
-  }
-}
-
-export const agentMethod = (
+export function agentMethod(
   username: string,
   socket: string,
   key: AgentKey,
   listener: SigningListener,
-): AgentAuthMethod => ({ type: 'agent', username, agent: new OneKeyAgent(socket, key, listener) });
+): AgentAuthMethod {
+  // A class at the top of this file would load ssh2 when the app starts.
+  class OneKeyAgent extends ssh2.BaseAgent {
+    override getIdentities(done: (error?: Error, keys?: ParsedKey[]) => void): void {
+      const parsed = heldByAgent(key.shown);
+      done(undefined, [key.usesSha512 ? withSha512(parsed) : parsed]);
+    }
+
+    override sign(
+      _key: unknown,
+      data: Buffer,
+      options: SigningRequestOptions | SignCallback,
+      done?: SignCallback,
+    ): void {
+      const [hash, answer] = typeof options === 'function' ? ['', options] : [options.hash ?? '', done];
+      const { held, name, usesSha512 } = key;
+      const flags = Buffer.from([0, 0, 0, RSA_FLAGS[usesSha512 ? 'sha512' : hash] ?? 0]);
+      const request = Buffer.concat([Buffer.from([SIGN_REQUEST]), asField(held), asField(data), flags]);
+      const problem = isHardwareKey(held)
+        ? `The hardware key ${name} did not sign the login request. Plug it in, try again, and touch it when it blinks.`
+        : `The SSH agent did not sign the login request with the key ${name}.`;
+      listener.signs(isHardwareKey(held) ? name : null);
+      signatures += 1;
+      void askAgent(socket, request, SIGN_RESPONSE, listener.over)
+        .then((reader) => reader.string())
+        .catch(() => null)
+        .then((signature) => {
+          signatures -= 1;
+          if (listener.over.aborted) return;
+          listener.signed(signature === null ? problem : null);
+          if (signature === null) answer?.(new Error(problem));
+          else answer?.(null, signature);
+        });
+    }
+  }
+  return { type: 'agent', username, agent: new OneKeyAgent() };
+}

@@ -40,7 +40,7 @@ const line = z.union([
   z.object({
     format,
     cluster: z.string(),
-    begun: trial.extend({ confirmWithinMs: z.number(), baseline: trialBaseline.optional() }),
+    begun: trial.extend({ confirmWithinMs: z.number(), baseline: z.optional(trialBaseline) }),
   }),
   // The id of an apply whose rollback was seen to be complete.
   z.object({ format, cluster: z.string(), verified: z.string() }),

@@ -1,5 +1,5 @@
 /** Reads the addresses of a guest from the output of other programs. Pure. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 
 export interface SeenAddress {
   readonly address: string;
@@ -24,8 +24,8 @@ export const readDomifaddr = (printed: string): SeenAddress[] =>
 
 const ipInterfaces = z.array(
   z.object({
-    address: z.string().optional(),
-    addr_info: z.array(z.object({ local: z.string().optional() })).default([]),
+    address: z.optional(z.string()),
+    addr_info: z._default(z.array(z.object({ local: z.optional(z.string()) })), []),
   }),
 );
 
@@ -37,8 +37,8 @@ export const readIpAddress = (printed: string): SeenAddress[] =>
 
 const agentInterfaces = z.array(
   z.object({
-    'hardware-address': z.string().optional(),
-    'ip-addresses': z.array(z.object({ 'ip-address': z.string() })).default([]),
+    'hardware-address': z.optional(z.string()),
+    'ip-addresses': z._default(z.array(z.object({ 'ip-address': z.string() })), []),
   }),
 );
 

@@ -1,5 +1,5 @@
 /** Evaluates the output of `nft --json list ruleset` (libnftables-json(5)) for one packet. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { familyOf, isInSubnet, plainAddress } from '../../conf/address.ts';
 import { findDrop, matchAll, matchAny, negate, type Match, type Packet, type Rule } from './packet-filter.ts';
 
@@ -7,16 +7,16 @@ const placed = z.object({ family: z.string(), table: z.string() });
 const ruleset = z.object({
   nftables: z.array(
     z.object({
-      chain: placed
-        .extend({
+      chain: z.optional(
+        z.extend(placed, {
           name: z.string(),
-          hook: z.string().optional(),
-          policy: z.string().optional(),
-          dev: z.unknown().optional(),
-        })
-        .optional(),
-      set: placed.extend({ name: z.string(), elem: z.array(z.unknown()).default([]) }).optional(),
-      rule: placed.extend({ chain: z.string(), handle: z.number(), expr: z.array(z.unknown()) }).optional(),
+          hook: z.optional(z.string()),
+          policy: z.optional(z.string()),
+          dev: z.optional(z.unknown()),
+        }),
+      ),
+      set: z.optional(z.extend(placed, { name: z.string(), elem: z._default(z.array(z.unknown()), []) })),
+      rule: z.optional(z.extend(placed, { chain: z.string(), handle: z.number(), expr: z.array(z.unknown()) })),
     }),
   ),
 });

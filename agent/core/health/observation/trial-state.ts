@@ -1,14 +1,14 @@
 /** The trial that a host's rollback timer keeps, as the host tells it. Pure. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { clusterSnapshot } from '../baseline/snapshot.ts';
 
 /** A trial is stored on the node's disk, because a reboot in the middle of it must not make the new file stay. */
 export const TRIAL_DIRECTORY = '/var/lib/ringmaster-trial';
 
 const meta = z.object({
-  id: z.string().regex(/^[0-9a-f-]{8,64}$/),
-  author: z.string().max(200),
-  leader: z.string().max(200),
+  id: z.string().check(z.regex(/^[0-9a-f-]{8,64}$/)),
+  author: z.string().check(z.maxLength(200)),
+  leader: z.string().check(z.maxLength(200)),
   startedMs: z.number(),
   fromVersion: z.number(),
   version: z.number(),
@@ -20,11 +20,11 @@ const meta = z.object({
   /** High availability is disarmed until the trial is over. */
   disarmed: z.boolean(),
   /** Only in a trial of the firewall: its files in /etc/pve, each with its SHA-256 before and after; null for no file. */
-  firewall: z
-    .array(z.object({ path: z.string(), before: z.string().nullable(), after: z.string().nullable() }))
-    .optional(),
+  firewall: z.optional(
+    z.array(z.object({ path: z.string(), before: z.nullable(z.string()), after: z.nullable(z.string()) })),
+  ),
   /** Sentences for the person who confirms it. */
-  warnings: z.array(z.string()).optional(),
+  warnings: z.optional(z.array(z.string())),
 });
 
 export type TrialMeta = z.infer<typeof meta>;

@@ -1,5 +1,5 @@
 /** Reads the network devices of a host from ip(8), sysfs and a running lldpd. Pure. */
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { readScript } from '../../../os/read-script.ts';
 import { withValues } from '../../shell-word.ts';
 import { plainAddress } from '../../conf/address.ts';
@@ -13,43 +13,49 @@ export const CABLING_SHELL = withValues(readScript('cabling.sh', import.meta.url
 
 const interfaces = z.array(
   z.looseObject({
-    ifname: z.string().default(''),
-    flags: z.array(z.string()).default([]),
-    link_type: z.string().optional(),
-    master: z.string().optional(),
-    link: z.string().nullish(),
-    linkinfo: z
-      .looseObject({ info_kind: z.string().optional(), info_data: z.record(z.string(), z.unknown()).optional() })
-      .optional(),
-    addr_info: z
-      .array(
-        z.looseObject({ local: z.string().optional(), scope: z.string().optional(), dynamic: z.boolean().optional() }),
-      )
-      .default([]),
+    ifname: z._default(z.string(), ''),
+    flags: z._default(z.array(z.string()), []),
+    link_type: z.optional(z.string()),
+    master: z.optional(z.string()),
+    link: z.nullish(z.string()),
+    linkinfo: z.optional(
+      z.looseObject({ info_kind: z.optional(z.string()), info_data: z.optional(z.record(z.string(), z.unknown())) }),
+    ),
+    addr_info: z._default(
+      z.array(
+        z.looseObject({
+          local: z.optional(z.string()),
+          scope: z.optional(z.string()),
+          dynamic: z.optional(z.boolean()),
+        }),
+      ),
+      [],
+    ),
   }),
 );
 type Interface = z.infer<typeof interfaces>[number];
 
-const values = z.array(z.looseObject({ value: z.string().optional(), type: z.string().optional() })).default([]);
+const values = z._default(z.array(z.looseObject({ value: z.optional(z.string()), type: z.optional(z.string()) })), []);
 const lldp = z.looseObject({
   lldp: z.array(
     z.looseObject({
-      interface: z
-        .array(
+      interface: z._default(
+        z.array(
           z.looseObject({
             name: z.string(),
-            chassis: z.array(z.looseObject({ id: values, name: values })).default([]),
-            port: z.array(z.looseObject({ id: values, descr: values })).default([]),
+            chassis: z._default(z.array(z.looseObject({ id: values, name: values })), []),
+            port: z._default(z.array(z.looseObject({ id: values, descr: values })), []),
           }),
-        )
-        .default([]),
+        ),
+        [],
+      ),
     }),
   ),
 });
 
-const routes = z.array(z.looseObject({ dev: z.string(), gateway: z.string().optional() }));
+const routes = z.array(z.looseObject({ dev: z.string(), gateway: z.optional(z.string()) }));
 
-function parseOrNull<T>(schema: z.ZodType<T>, text: string): T | null {
+function parseOrNull<T>(schema: z.ZodMiniType<T>, text: string): T | null {
   try {
     return schema.parse(JSON.parse(text));
   } catch {
