@@ -261,9 +261,9 @@ function confirmedIn({ change, outcome }: Rollout, treeConf: string | null): str
 
 /** How long a node with a file on trial waits for the next change of the record before it rolls back. */
 export function patienceMs(rollout: Rollout): number {
-  const { name, withinMs } = stageOf(rollout);
-  return name === 'confirm' && rollout.undo === null ? withinMs : withinMs + MARGIN_MS;
+  return stageOf(rollout).withinMs + (isConfirming(rollout) ? 0 : MARGIN_MS);
 }
+export const isConfirming = (rollout: Rollout): boolean => rollout.undo === null && stageOf(rollout).name === 'confirm';
 /** The nodes see a stage begin, and its end, at slightly different moments. */
 const MARGIN_MS = 5_000;
 

@@ -4,7 +4,7 @@ import { versionOf } from '../../core/conf/read-model.ts';
 import { messageOf } from '../../core/result.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
-import { patienceMs } from '../../rollout/decide.ts';
+import { isConfirming, patienceMs } from '../../rollout/decide.ts';
 import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../core/rollout/record.ts';
 import { deadlineIn, timeLeft } from '../../core/stored-deadline.ts';
 
@@ -78,12 +78,12 @@ export class ConfTrial {
   /** The rollout has reached its next stage: the time limit of this node begins anew. */
   recordChanged(rollout: Rollout): void {
     if (this.#present?.id !== rollout.id || this.#present.undone || rollout.outcome !== null) return;
+    const confirming = isConfirming(rollout);
+    // Every record is new to a restarted process. With a new countdown, this node would roll back long after the others.
+    if (confirming && this.#present.confirming) return;
     const patience = patienceMs(rollout);
     this.#deadline = this.#ports.monotonic() + patience;
-    this.note({
-      ...deadlineIn(patience, this.#ports.instant()),
-      confirming: rollout.undo === null && rollout.stages[rollout.stage]?.name === 'confirm',
-    });
+    this.note({ ...deadlineIn(patience, this.#ports.instant()), confirming });
   }
 
   /** Changes the trial in memory even when the disk fails: a full disk must not keep the node from rolling back. */

@@ -8,7 +8,7 @@ import type { FirewallTexts } from '../../core/firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../os/network-addresses.ts';
 import { fullSentence } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
-import { patienceMs } from '../../rollout/decide.ts';
+import { isConfirming, patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { FirewallChange } from '../../core/rollout/kinds/firewall-change.ts';
 import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../core/rollout/record.ts';
@@ -138,7 +138,8 @@ export class FirewallPart implements Part {
     const { change } = rollout;
     const isConf = change.kind === 'conf' && isOpen(rollout);
     this.#ports.confsChanging(isConf ? [change.before, ...(change.between ?? []), change.after] : []);
-    if (isOpen(rollout) && this.#ports.rules.trial?.id === rollout.id) this.#ports.rules.extend(patienceMs(rollout));
+    if (isOpen(rollout) && this.#ports.rules.trial?.id === rollout.id)
+      this.#ports.rules.extend(patienceMs(rollout), isConfirming(rollout));
   }
 
   carryOut(rollout: Rollout, stage: Stage, forMs: number): Promise<Said | null> {

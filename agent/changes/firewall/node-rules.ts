@@ -143,12 +143,12 @@ export class NodeRules {
     this.#note({ trial: { ...trial, startTime: await this.#ports.startTime() } });
   }
 
-  /** Gives the trial a new time limit. */
-  extend(forMs: number): void {
+  /** Gives the trial a new time limit. The countdown for the confirmation begins only once, also when this process was restarted. */
+  extend(forMs: number, confirming: boolean): void {
     const { trial } = this.#stored;
-    if (trial === null) return;
+    if (trial === null || (confirming && trial.confirming === true)) return;
     this.#deadline = this.#ports.monotonic() + forMs;
-    this.#note({ trial: { ...trial, ...this.#deadlineIn(forMs) } });
+    this.#note({ trial: { ...trial, ...this.#deadlineIn(forMs), confirming } });
   }
 
   /** Earlier agents read only the time of the wall clock. */

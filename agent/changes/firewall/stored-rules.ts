@@ -21,6 +21,8 @@ const trial = z.object({
   deadlineWallMs: z.number(),
   /** The same by the machine's monotonic clock, which is enough: no trial outlives a boot. Earlier agents write none. */
   deadlineMonotonicMs: z.optional(z.number()),
+  /** The deadline is that of a person's confirmation. Earlier agents write none. */
+  confirming: z.optional(z.boolean()),
   /** When the rules were loaded, as the kernel counts the start of processes (proc(5), starttime). */
   startTime: z.number(),
   /** The boot id of the machine. After a restart the node has the rules from before the trial. */

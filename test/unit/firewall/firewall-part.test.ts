@@ -97,6 +97,8 @@ class TestNode {
       confsChanging: () => undefined,
       requestRollback: async (id) => void this.undone.push(id),
     });
+    // The follower of a new process reports the record that it finds as a change.
+    if (this.#rollout !== null) this.part.recordChanged(this.#rollout);
     return this.part;
   }
 
