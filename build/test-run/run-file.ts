@@ -45,7 +45,11 @@ export async function runFile(file: string, options: FileOptions): Promise<{ tes
   const last = tests.at(-1)?.name;
   if (isLate) {
     const where = last === undefined ? 'before its first test ended' : `after "${last}"`;
-    tests.push(failed(`hung ${where}; killed after ${Math.round(options.deadlineMs / 1000)} s`));
+    // CI keeps only the summary, and the last lines tell a test from the setup of the next one.
+    const lastLines = output.trimEnd().split('\n').slice(-3);
+    tests.push(
+      failed([`hung ${where}; killed after ${Math.round(options.deadlineMs / 1000)} s`, ...lastLines].join('\n')),
+    );
   }
   if (tests.length === 0) tests.push(failed(`ended with ${status ?? 'a signal'} before any test`));
   if (status !== 0 && !hasFailed(tests)) tests.push(failed(`ended with ${status ?? 'a signal'} after "${last}"`));

@@ -66,7 +66,7 @@ describe('the result of a test file', () => {
   });
 
   test('names the last test that ended before a file hung', () => {
-    assert.equal(only('hang.test.ts').reason, 'hung after "ends"; killed after 5 s');
+    assert.match(only('hang.test.ts').reason, /^hung after "ends"; killed after 5 s\n.*✔ ends/s);
   });
 
   test('is a failure when the process ends before any test', () => {
