@@ -14,7 +14,7 @@ import { COROSYNC_PROGRAM, missingForNamespaces, whyNoNamespaces } from './names
 import { killAllOf } from './processes.ts';
 import { freeLoopback } from './free-network.ts';
 import { processLab } from './process/process-lab.ts';
-import { linkRuntime, unpackRuntime } from './runtime.ts';
+import { placeAgent, unpackRuntime } from './agent-files.ts';
 import {
   claimDirectory,
   CONTENTS,
@@ -133,7 +133,8 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
     await Promise.allSettled([unpacking, booting]);
     await booting;
     const runtime = await unpacking;
-    if (runtime !== null) for (const { name } of state.nodes) await linkRuntime(runtime, paths.node(name));
+    if (runtime !== null)
+      await allEnded(state.nodes.map(async ({ name }) => placeAgent(runtime, await bundle, paths.node(name))));
     if (options.bare !== true) {
       const [{ form }, { statusOf }] = await Promise.all([import('./form-cluster.ts'), import('./status.ts')]);
       await form({
