@@ -114,16 +114,11 @@ const bundledModule = (entry: string, define: Readonly<Record<string, string>>):
     },
   });
 
-/** Importing a file of the agent or a module of Node has no effect, so a small bundle can leave out each one whose exports it does not use. */
-const dropsUnusedFiles: Plugin = {
-  name: 'drops-unused-files',
-  setup(plugin) {
-    plugin.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false }));
-    plugin.onResolve({ filter: /^\.\.?\/.*\.ts$/ }, ({ path, resolveDir }) => ({
-      path: join(resolveDir, path),
-      sideEffects: false,
-    }));
-  },
+/** Importing a module of Node has no effect, so a small bundle can leave it out with the code that uses it. agent/package.json says the same of our files. */
+const dropsUnusedModules: Plugin = {
+  name: 'drops-unused-modules',
+  setup: (plugin) =>
+    plugin.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, external: true, sideEffects: false })),
 };
 
 /** esbuild leaves other characters in comments and regular expressions. With one of them V8 keeps the whole text in two bytes a character. */
@@ -143,7 +138,7 @@ async function bundled(entry: string | Record<string, string>, options: BuildOpt
     platform: 'node',
     target: 'node26',
     external: ['koffi'],
-    plugins: [loadsWhenUsed, dropsUnusedFiles, scriptFiles],
+    plugins: [loadsWhenUsed, dropsUnusedModules, scriptFiles],
     legalComments: 'inline',
     logLevel: 'warning',
   });

@@ -25,8 +25,6 @@ export default defineConfig({
     // The editor is one large chunk, which is loaded only with its screen.
     chunkSizeWarningLimit: 5000,
     rolldownOptions: {
-      // The core only computes, so the page can leave out a module whose exports it does not use, with the schemas that this would build.
-      treeshake: { moduleSideEffects: [{ test: /[\\/]agent[\\/]core[\\/]/, sideEffects: false }] },
       output: {
         codeSplitting: {
           groups: [
