@@ -12,6 +12,7 @@ const SLOW_MODULES = [
     .map((name) => `node:${name}`),
   '@xmldom/xmldom',
   'ssh2',
+  'ssh2/lib/protocol/constants.js',
   'ssh2/lib/protocol/SFTP.js',
   'yaml',
 ];

@@ -40,24 +40,34 @@ const HOST_KEYS = withCertificates([
 ]);
 const SHA1_HOST_KEYS = withCertificates(['ssh-rsa']);
 
-// wire.ts acceptHostCertificates() adds what ssh2 lacks for these.
-constants.SUPPORTED_SERVER_HOST_KEY.push(...[...HOST_KEYS, ...SHA1_HOST_KEYS].filter(isForCertificate));
-
 function isForCertificate(algorithm: string): boolean {
   return algorithm.includes('-cert-');
 }
 
-/** The algorithms beyond the defaults are obsolete, and are offered only when a setting names them. */
-const SUPPORT: Readonly<Record<AlgorithmSetting, { defaults: readonly string[]; all: readonly string[] }>> = {
-  KexAlgorithms: { defaults: KEY_EXCHANGES, all: [...KEY_EXCHANGES, ...SHA1_KEY_EXCHANGES] },
-  HostKeyAlgorithms: { defaults: HOST_KEYS, all: [...HOST_KEYS, ...SHA1_HOST_KEYS] },
-  Ciphers: { defaults: constants.DEFAULT_CIPHER, all: constants.SUPPORTED_CIPHER },
-  MACs: { defaults: constants.DEFAULT_MAC, all: constants.SUPPORTED_MAC },
-};
+type Support = Readonly<Record<AlgorithmSetting, { defaults: readonly string[]; all: readonly string[] }>>;
+
+let support: Support | undefined;
+
+/**
+ * The algorithms beyond the defaults are obsolete, and are offered only when a setting names them. Reading the lists of ssh2 loads
+ * and tests the ciphers, so that waits for the first connection.
+ */
+function readSupport(): Support {
+  // wire.ts acceptHostCertificates() adds what ssh2 lacks for these.
+  constants.SUPPORTED_SERVER_HOST_KEY.push(...[...HOST_KEYS, ...SHA1_HOST_KEYS].filter(isForCertificate));
+  return {
+    KexAlgorithms: { defaults: KEY_EXCHANGES, all: [...KEY_EXCHANGES, ...SHA1_KEY_EXCHANGES] },
+    HostKeyAlgorithms: { defaults: HOST_KEYS, all: [...HOST_KEYS, ...SHA1_HOST_KEYS] },
+    Ciphers: { defaults: constants.DEFAULT_CIPHER, all: constants.SUPPORTED_CIPHER },
+    MACs: { defaults: constants.DEFAULT_MAC, all: constants.SUPPORTED_MAC },
+  };
+}
+
+const supportOf = (setting: AlgorithmSetting): Support[AlgorithmSetting] => (support ??= readSupport())[setting];
 
 /** A list may replace the defaults, add to them with `+` or `^`, or remove from them with `-` (ssh_config(5)). */
 function listAllowed(setting: AlgorithmSetting, { algorithms }: Pick<ResolvedTarget, 'algorithms'>): string[] {
-  const { all, defaults } = SUPPORT[setting];
+  const { all, defaults } = supportOf(setting);
   const [, sign, list = ''] = /^([-+^]?)(.+)$/.exec(algorithms[setting] ?? '') ?? [];
   const isNamed = (algorithm: string): boolean => matchesList(list.split(','), algorithm);
   if (sign === '-') return defaults.filter((algorithm) => !isNamed(algorithm));
@@ -89,11 +99,11 @@ export function chooseAlgorithms(target: ResolvedTarget, recordedTypes: readonly
     (setting) => listAllowed(setting, target).length === 0,
   );
   if (unusable !== undefined)
-    return `${unusable} in the SSH settings of ${target.name} allows only algorithms that the app does not support. Add ${SUPPORT[unusable].defaults.find((name) => !isForCertificate(name))}.`;
+    return `${unusable} in the SSH settings of ${target.name} allows only algorithms that the app does not support. Add ${supportOf(unusable).defaults.find((name) => !isForCertificate(name))}.`;
   const macs = listAllowed('MACs', target);
   const ciphers = listAllowed('Ciphers', target).filter((cipher) => macs.length > 0 || /gcm|poly1305/.test(cipher));
   if (ciphers.length === 0)
-    return `MACs in the SSH settings of ${target.name} allows only algorithms that the app does not support. Add ${SUPPORT.MACs.defaults[0]}.`;
+    return `MACs in the SSH settings of ${target.name} allows only algorithms that the app does not support. Add ${supportOf('MACs').defaults[0]}.`;
   // The types of ssh2 list its own names only.
   return {
     kex: listAllowed('KexAlgorithms', target),
