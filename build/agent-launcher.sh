@@ -33,6 +33,8 @@ export NODE_COMPILE_CACHE
 case $1 in
   rpc | guests | metrics) options=--max-semi-space-size=2 ;;
   supervise) options='--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug' ;;
+  # A command ends before it has filled this space, and so collects no garbage.
+  pvecm | qm | pct) options=--min-semi-space-size=8 ;;
   *) options= ;;
 esac
 if [ "$1" = pmxcfs ]; then
