@@ -58,7 +58,9 @@ test('so is the first write of a node whose database was lost', () => {
 
 test('two processes get different sessions, although the second one meets no node that knows the first', () => {
   const group = formed(3);
-  const [writer, witness, third] = [group.node(1), group.node(2), group.node(3)];
+  const writer = group.node(1);
+  const witness = group.node(2);
+  const third = group.node(3);
   crashAfterWrite(group, [witness]);
   group.kill(third);
   group.partition([[writer, third], [witness]], 0);
