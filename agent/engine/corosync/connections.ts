@@ -1,7 +1,7 @@
 /** The connections to Corosync's services, except those of the groups. Either all are open or none. */
 import { CS, csError, type Opened } from './corosync-calls.ts';
 import type { Corosync } from './libraries.ts';
-import type { CmapConnection } from './library-cmap.ts';
+import type { CmapConnection, CmapReader } from './library-cmap.ts';
 import type { QuorumEvents, VoteInfo } from './library-quorum.ts';
 
 interface ConnectionEvents extends QuorumEvents {
@@ -28,6 +28,7 @@ const MEMBERS = 'runtime.members.';
 export class Connections {
   readonly configuration: CmapConnection;
   readonly statistics: CmapConnection;
+  readonly statisticsReader: CmapReader;
   readonly #corosync: Corosync;
   readonly #quorum: Opened;
   readonly #votes: Opened;
@@ -37,19 +38,20 @@ export class Connections {
     corosync: Corosync,
     quorum: Opened,
     votes: Opened,
-    cmap: { readonly configuration: CmapConnection; readonly statistics: CmapConnection },
+    cmap: Pick<Connections, 'configuration' | 'statistics' | 'statisticsReader'>,
   ) {
     this.#corosync = corosync;
     this.#quorum = quorum;
     this.#votes = votes;
     this.configuration = cmap.configuration;
     this.statistics = cmap.statistics;
+    this.statisticsReader = cmap.statisticsReader;
   }
 
   /** Throws with the reason when one of them cannot be opened. */
   static open(corosync: Corosync, events: ConnectionEvents): Connections {
-    const opened: Opened[] = [];
-    const keep = <T extends Opened>(one: T | { readonly error: number }): T => {
+    const opened: Pick<Opened, 'close'>[] = [];
+    const keep = <T extends Pick<Opened, 'close'>>(one: T | { readonly error: number }): T => {
       if ('error' in one) throw new Error(csError(one.error));
       opened.push(one);
       return one;
@@ -72,8 +74,9 @@ export class Connections {
       check(configuration.trackPrefix('config.', true));
       const statistics = keep<CmapConnection>(corosync.cmap.open('statistics', events.links));
       check(statistics.trackPrefix('stats.knet.', false));
+      const statisticsReader = keep<CmapReader>(corosync.cmap.openReader('statistics'));
       const quorum = keep(corosync.quorum.open(events));
-      return new Connections(corosync, quorum, votes, { configuration, statistics });
+      return new Connections(corosync, quorum, votes, { configuration, statistics, statisticsReader });
     } catch (error) {
       for (const one of opened) one.close();
       throw error;
@@ -121,6 +124,7 @@ export class Connections {
   }
 
   close(): void {
-    for (const one of [this.#quorum, this.#votes, this.configuration, this.statistics]) one.close();
+    for (const one of [this.#quorum, this.#votes, this.configuration, this.statistics, this.statisticsReader])
+      one.close();
   }
 }

@@ -200,7 +200,7 @@ class CorosyncEngine implements GroupEngine {
   async #answers(): Promise<boolean> {
     const connections = this.#connections;
     if (connections === null) return true;
-    this.#asked ??= connections.statistics.values(['stats.srp.operational_entered']).finally(() => {
+    this.#asked ??= connections.statisticsReader.values(['stats.srp.operational_entered']).finally(() => {
       this.#asked = null;
       this.#noteStill(connections, false);
     });
@@ -392,7 +392,7 @@ class CorosyncEngine implements GroupEngine {
     this.#lookingAtLinks = true;
     try {
       const keys = linkKeys(nodes, self);
-      const values = await connections.statistics.values([...keys, ...counterKeys(keys)]);
+      const values = await connections.statisticsReader.values([...keys, ...counterKeys(keys)]);
       if (this.#connections !== connections) return;
       connections.trackKeys(trackedLinkKeys(nodes, self).filter((key) => values.has(key)));
       const blocked = readBlockedAcks(this.#layout);

@@ -17,12 +17,21 @@ export interface CmapConnection extends Opened {
   get(key: string): string | null;
   /** Sets a value that lasts as long as this Corosync runs. */
   set(key: string, text: string): number;
-  /** The values of the keys that exist, as text. Reads on a thread of the pool, so the caller is not blocked. */
+}
+
+/**
+ * Reads on a thread of the pool, so the caller is not blocked. It has a connection of its own, because two threads on one connection
+ * can get each other's answers, and libcmap then crashes the process.
+ */
+export interface CmapReader {
+  /** The values of the keys that exist, as text. */
   values(keys: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  close(): void;
 }
 
 export interface Cmap {
   open(map: CmapName, changed: (key: string) => void): CmapConnection | { error: number };
+  openReader(map: CmapName): CmapReader | { error: number };
 }
 
 const DISPATCH_ALL = 2;
@@ -57,6 +66,32 @@ export function cmapOf(koffi: Koffi, library: Library): Cmap {
         'cmap_notify_fn *',
       );
       const track = (key: string, how: number): number => trackAdd(own, key, how, notify, null, [0n]) as number;
+      return {
+        handle: own,
+        fd: fd[0],
+        close: () => {
+          finalize(own);
+          koffi.unregister(notify);
+        },
+        trackPrefix: (prefix, values) =>
+          track(prefix, TRACK.add | TRACK.delete | TRACK.prefix | (values ? TRACK.modify : 0)),
+        trackKey: (key) => track(key, TRACK.add | TRACK.delete | TRACK.modify),
+        dispatch: () => dispatch(own, DISPATCH_ALL) as number,
+        get: (key) => {
+          const value = Buffer.alloc(VALUE_BYTES);
+          const length: [number] = [value.length];
+          const type: [number] = [0];
+          if ((get(own, key, value, length, type) as number) !== CS.ok) return null;
+          return cmapText(value, type[0], Number(length[0]));
+        },
+        set: (key, text) => setString(own, key, text) as number,
+      };
+    },
+    openReader: (map) => {
+      const handle: [Handle] = [0n];
+      const code = initialize(handle, MAP[map]) as number;
+      if (code !== CS.ok) return { error: code };
+      const [own] = handle;
       const inTurn = pLimit(1);
       let closed = false;
       const read = async (keys: readonly string[]): Promise<ReadonlyMap<string, string>> => {
@@ -73,29 +108,12 @@ export function cmapOf(koffi: Koffi, library: Library): Cmap {
         return found;
       };
       return {
-        handle: own,
-        fd: fd[0],
+        values: (keys) => inTurn(read, keys),
         close: () => {
           closed = true;
           // A call on another thread may still use the connection.
-          void inTurn(() => {
-            finalize(own);
-            koffi.unregister(notify);
-          });
+          void inTurn(() => void finalize(own));
         },
-        trackPrefix: (prefix, values) =>
-          track(prefix, TRACK.add | TRACK.delete | TRACK.prefix | (values ? TRACK.modify : 0)),
-        trackKey: (key) => track(key, TRACK.add | TRACK.delete | TRACK.modify),
-        dispatch: () => dispatch(own, DISPATCH_ALL) as number,
-        get: (key) => {
-          const value = Buffer.alloc(VALUE_BYTES);
-          const length: [number] = [value.length];
-          const type: [number] = [0];
-          if ((get(own, key, value, length, type) as number) !== CS.ok) return null;
-          return cmapText(value, type[0], Number(length[0]));
-        },
-        set: (key, text) => setString(own, key, text) as number,
-        values: (keys) => inTurn(read, keys),
       };
     },
   };
