@@ -2,6 +2,7 @@
  * An esbuild plugin that delays the loading of slow modules until one of their exports is read. A bundle otherwise loads every
  * module that it imports when it starts, and most commands use few of them.
  */
+import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 import { project } from './project.ts';
 
@@ -30,12 +31,18 @@ const formatStandIn = (name: string): string => `module.exports = Object.create(
   },
 }));`;
 
+/** `export *` lists the exports, and the stand-in has none until they are read. */
+const reexports = (file: string, name: string): boolean =>
+  readFileSync(file, 'utf8').includes(`export * from '${name}'`);
+
 export const loadsWhenUsed: Plugin = {
   name: 'loads-when-used',
   setup(plugin) {
     const filter = new RegExp(`^(${SLOW_MODULES.join('|')})$`);
-    plugin.onResolve({ filter }, ({ kind, path }) =>
-      kind === 'import-statement' ? { path, namespace: 'when-used', sideEffects: false } : undefined,
+    plugin.onResolve({ filter }, ({ importer, kind, path }) =>
+      kind === 'import-statement' && !reexports(importer, path)
+        ? { path, namespace: 'when-used', sideEffects: false }
+        : undefined,
     );
     plugin.onLoad({ filter: /./, namespace: 'when-used' }, ({ path }) => ({
       contents: formatStandIn(path),
