@@ -5,7 +5,7 @@ import { messageOf } from '../../core/result.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { isConfirming, patienceMs } from '../../rollout/decide.ts';
-import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../core/rollout/record.ts';
+import { isByHand, joiningOf, type ConfRollout, type Rollout, type Trial } from '../../core/rollout/record.ts';
 import { deadlineIn, timeLeft } from '../../core/stored-deadline.ts';
 
 type Ports = Pick<ConfPartPorts, 'clock' | 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
@@ -80,7 +80,8 @@ export class ConfTrial {
     if (this.#present?.id !== rollout.id || this.#present.undone || rollout.outcome !== null) return;
     const confirming = isConfirming(rollout);
     // Every record is new to a restarted process. With a new countdown, this node would roll back long after the others.
-    if (confirming && this.#present.confirming) return;
+    // A join is the exception: its record changes whenever the new nodes get more time.
+    if (confirming && this.#present.confirming && joiningOf(rollout).length === 0) return;
     const patience = patienceMs(rollout);
     this.#deadline = this.#ports.monotonic() + patience;
     this.note({ ...deadlineIn(patience, this.#ports.instant()), confirming });
