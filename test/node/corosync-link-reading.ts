@@ -12,11 +12,11 @@ export function holdLinkReading(): Promise<void> {
   // The engine does not expose its Connections object. It calls trackKeys() after each reading, so wrapping that method gets us the object.
   Connections.prototype.trackKeys = function (this: Connections, tracked) {
     Connections.prototype.trackKeys = trackKeys;
-    const { statistics } = this;
-    const { values } = statistics;
-    statistics.values = async (keys) => {
+    const { statisticsReader } = this;
+    const { values } = statisticsReader;
+    statisticsReader.values = async (keys) => {
       if (keys.some((key) => key.startsWith('stats.knet.'))) {
-        statistics.values = values;
+        statisticsReader.values = values;
         await values([]);
         resolve();
         await sleep(HOLD_MS);

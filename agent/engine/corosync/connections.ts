@@ -60,7 +60,7 @@ export class Connections {
       if (code !== CS.ok) throw new Error(csError(code));
     };
     try {
-      const votes = keep(corosync.votes.open(events.votes));
+      const votes = keep<Opened>(corosync.votes.open(events.votes));
       const configuration = keep<CmapConnection>(
         corosync.cmap.open('configuration', (key) => {
           if (!key.startsWith(MEMBERS)) events.configuration();
@@ -75,7 +75,7 @@ export class Connections {
       const statistics = keep<CmapConnection>(corosync.cmap.open('statistics', events.links));
       check(statistics.trackPrefix('stats.knet.', false));
       const statisticsReader = keep<CmapReader>(corosync.cmap.openReader('statistics'));
-      const quorum = keep(corosync.quorum.open(events));
+      const quorum = keep<Opened>(corosync.quorum.open(events));
       return new Connections(corosync, quorum, votes, { configuration, statistics, statisticsReader });
     } catch (error) {
       for (const one of opened) one.close();
