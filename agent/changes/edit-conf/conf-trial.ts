@@ -8,7 +8,11 @@ import { isConfirming, patienceMs } from '../../rollout/decide.ts';
 import { isByHand, joiningOf, type ConfRollout, type Rollout, type Trial } from '../../core/rollout/record.ts';
 import { deadlineIn, timeLeft } from '../../core/stored-deadline.ts';
 
-type Ports = Pick<ConfPartPorts, 'clock' | 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
+interface Ports extends Pick<ConfPartPorts, 'disk' | 'instant' | 'log' | 'monotonic'> {
+  readonly clock: Pick<ConfPartPorts['clock'], 'now'>;
+  readonly confirmed: Pick<ConfPartPorts['confirmed'], 'add' | 'has'>;
+  readonly engine: Pick<ConfPartPorts['engine'], 'kind'>;
+}
 
 export class ConfTrial {
   readonly #ports: Ports;

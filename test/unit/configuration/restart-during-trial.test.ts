@@ -47,9 +47,10 @@ function restart({ atS, found, isBoot, seen }: Restart): number {
       clock: { now: () => nowMs },
       monotonic: () => nowMs,
       instant: () => ({ wallMs: nowMs, boot }),
-      confirmed: { has: () => false },
-      log: (_: string, message: string) => assert.fail(message),
-    } as unknown as ConstructorParameters<typeof ConfTrial>[0]);
+      confirmed: { has: () => false, add: () => assert.fail() },
+      engine: { kind: () => 'corosync' },
+      log: (_, message) => assert.fail(message),
+    });
   const former = startAt(0, { id: 'first', upMs: 0 });
   former.stage(LOADING);
   former.begin(LOADING);
