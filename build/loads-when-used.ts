@@ -31,7 +31,7 @@ const formatStandIn = (name: string): string => `module.exports = Object.create(
   },
 }));`;
 
-/** `export *` lists the exports, and the stand-in has none until they are read. */
+/** A module that is re-exported with `export *` must load at once: esbuild enumerates its exports, and the lazy proxy lists none. */
 const reexports = (file: string, name: string): boolean =>
   readFileSync(file, 'utf8').includes(`export * from '${name}'`);
 

@@ -18,7 +18,7 @@ export async function unpackRuntime(paths: LabPaths, bundleDirectory: string): P
   return existsSync(home) ? home : null;
 }
 
-/** The runtime is hard-linked. Each node gets its own copy of the program, because the installation writes into that directory. */
+/** Puts the agent on a node. The runtime is hard-linked. The program is unpacked for each node, because the installation writes into its directory. */
 export async function placeAgent(runtime: string, bundleDirectory: string, nodeDirectory: string): Promise<void> {
   const { program, version } = await readManifest(bundleDirectory);
   const home = join(nodeDirectory, 'var/lib/ringmaster');

@@ -83,8 +83,8 @@ export class ConfTrial {
   recordChanged(rollout: Rollout): void {
     if (this.#present?.id !== rollout.id || this.#present.undone || rollout.outcome !== null) return;
     const confirming = isConfirming(rollout);
-    // Every record is new to a restarted process. With a new countdown, this node would roll back long after the others.
-    // A join is the exception: its record changes whenever the new nodes get more time.
+    // A restarted pmxcfs reports the existing record as changed. If that restarted the countdown, this node would roll back after the others.
+    // A join does restart it, because the cluster extends a join by changing its record (`renewal` in decide.ts).
     if (confirming && this.#present.confirming && joiningOf(rollout).length === 0) return;
     const patience = patienceMs(rollout);
     this.#deadline = this.#ports.monotonic() + patience;

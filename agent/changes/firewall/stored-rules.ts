@@ -21,7 +21,7 @@ const trial = z.object({
   deadlineWallMs: z.number(),
   /** The same by the machine's monotonic clock, which is enough: no trial outlives a boot. Earlier agents write none. */
   deadlineMonotonicMs: z.optional(z.number()),
-  /** The deadline is that of a person's confirmation. Earlier agents write none. */
+  /** True while the trial waits for the administrator to confirm it. Missing in the files of earlier agents. */
   confirming: z.optional(z.boolean()),
   /** When the rules were loaded, as the kernel counts the start of processes (proc(5), starttime). */
   startTime: z.number(),

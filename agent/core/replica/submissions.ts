@@ -52,9 +52,11 @@ const isAnotherFile = (file: MeantFile | null, { tree }: ReplicatedState): boole
 const EPOCH_OFFSETS = 2 ** 16;
 
 /**
- * Returns a session above those of the node's former processes. With an equal one, new operations would count as applied, and
- * be acknowledged without effect. The clock may have been set back, and the node's disk may lack its own last operations, so the
- * agreed state decides. That state may lack them too; the epoch then makes the difference, because each process has another first one.
+ * Returns a session number that is higher than those of the node's earlier pmxcfs processes. If a number were reused, new operations
+ * would look like duplicates, and be acknowledged without being applied.
+ *
+ * The clock may have been set back, and the local database may lack the last session, so it is read from the state that the members
+ * agreed on. That state may lack it too. Adding the epoch still gives a different number, because no two processes of a node start in the same epoch.
  */
 function chooseSession({ self, session }: Pick<ReplicaConfig, 'self' | 'session'>, state: ReplicatedState): number {
   const last = state.lastOperations().find(({ node }) => node === self)?.session ?? 0;

@@ -24,7 +24,7 @@ export interface CmapConnection extends Opened {
  * can get each other's answers, and libcmap then crashes the process.
  */
 export interface CmapReader {
-  /** The values of the keys that exist, as text. */
+  /** Reads these keys, and returns their values as text. Keys that do not exist are left out. */
   values(keys: readonly string[]): Promise<ReadonlyMap<string, string>>;
   close(): void;
 }

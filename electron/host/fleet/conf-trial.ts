@@ -163,7 +163,7 @@ function phaseOf(
 const isTimerAtWork = ({ observation: { trial } }: TrialReport): boolean =>
   trial.state === 'known' && trial.value.decided === 'reverted' && trial.value.outcome === '';
 
-/** The next report of such a node may name the apply again, from a copy of /etc/pve that lacks its end. The trial would begin anew. */
+/** True while a node's /etc/pve is not in sync. Its next report may still list the finished apply, which would show the trial bar again. */
 const isCatchingUp = ({ report }: TrialReport): boolean =>
   report !== null && report.fileSystem?.writability.kind !== 'writable';
 

@@ -114,7 +114,7 @@ export function agentMethod(
   key: AgentKey,
   listener: SigningListener,
 ): AgentAuthMethod {
-  // A class at the top of this file would load ssh2 when the app starts.
+  // The class is declared here because extending ssh2.BaseAgent loads ssh2, which would slow the start of the app.
   class OneKeyAgent extends ssh2.BaseAgent {
     override getIdentities(done: (error?: Error, keys?: ParsedKey[]) => void): void {
       const parsed = heldByAgent(key.shown);

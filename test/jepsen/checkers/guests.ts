@@ -100,7 +100,7 @@ function stepOfRead(read: Of<'locate'>, key: string): Step[] {
 /** Where the longest possible order ends. */
 interface DeadEnd {
   readonly place: GuestLocation;
-  /** The step that would have to follow; undefined when only the final place is wrong. */
+  /** The first operation that contradicts `place`; undefined if all fit and only the guest's final location is wrong. */
   readonly next: Step | undefined;
 }
 

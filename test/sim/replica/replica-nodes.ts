@@ -153,7 +153,7 @@ export class ReplicaNodes implements Application {
     const opened = Replica.open({
       self: node.id,
       mode: 'cluster',
-      // The clock stands still, so that only the replica keeps its sessions apart.
+      // Every process gets the same start time, to test that the replica chooses unique sessions without the clock.
       session: 1,
       hash: sha,
       image,

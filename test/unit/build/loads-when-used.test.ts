@@ -1,4 +1,4 @@
-/** A bundle loads a slow module at its first use, and every form of import works. */
+/** Tests that a bundle loads a slow module only at its first use, with named, default and namespace imports and with `export *`. */
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

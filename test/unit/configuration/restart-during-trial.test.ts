@@ -36,7 +36,7 @@ interface Restart {
   readonly isBoot?: true;
 }
 
-/** Returns the second at which the new process rolls back. */
+/** Restarts pmxcfs during a trial. Returns the rollback deadline of the new process, in seconds since the trial began. */
 function restart({ atS, found, isBoot, seen }: Restart): number {
   using root = mkdtempDisposableSync(join(tmpdir(), 'ringmaster-trial-'));
   const layout = nodeLayout({ RINGMASTER_ROOT: root.path, RINGMASTER_HOSTNAME: 'pve1' });

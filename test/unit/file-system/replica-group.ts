@@ -149,7 +149,7 @@ export class Group {
     const opened = Replica.open({
       self: node.id,
       mode: 'cluster',
-      // The clock stands still, as on a machine whose clock starts at the same time after every boot.
+      // Every process gets the same start time, as on a machine without a hardware clock.
       session: 1,
       hash: sha,
       image: node.isOlder ? withoutProvenance : node.image,

@@ -1,4 +1,4 @@
-/** A restarted pmxcfs must not take the operations of the former process for its own, whatever its clock and its disk say. */
+/** Tests that a restarted pmxcfs gets a new session number, even if its clock was set back and its database lacks its last writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FRESH_IMAGE } from '../../../agent/core/replica/types.ts';
