@@ -12,7 +12,7 @@ import type { Handling, Table } from '../../core/guests/conf/tables/table.ts';
 import { SET_ASIDE_FORMAT } from '../../changes/set-aside/record.ts';
 import { CHECKUP_FORMAT } from '../../inspect/full-check/last-checkup.ts';
 import { MAX_AGE_MS, MAX_BYTES } from '../../pmxcfs/history/archive.ts';
-import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
+import { DATABASE_FORMAT } from '../../pmxcfs/store/tables.ts';
 import { GENERATION } from '../../core/replica/messages.ts';
 import { RUN_FORMAT } from '../../core/rolling/stored.ts';
 import { ROLLOUT_FORMAT } from '../../core/rollout/record.ts';
@@ -69,7 +69,10 @@ const facts = (): Record<string, string> => ({
   'warnings about a restore': blocks(RESTORE_IN_CLUSTER, RESTORE_FROM_CLUSTER),
   'formats of a node': blocks(
     table('Format', 'Version', [
-      ['cluster file system database', `${DATABASE_FORMAT}`],
+      [
+        'cluster file system database',
+        `${DATABASE_FORMAT.plain}, and ${DATABASE_FORMAT.withAppends} after an append to a large file`,
+      ],
       ['replication protocol (generation)', `${GENERATION.newest}`],
       ['packets of the bundled engine', `${PACKET_FORMAT}`],
       ['configuration change record', `${ROLLOUT_FORMAT}`],

@@ -222,7 +222,8 @@ function append(tree: Tree, target: Target, data: Uint8Array, stamp: Stamp): Out
   const next = new Uint8Array(before.length + data.length);
   next.set(before);
   next.set(data, before.length);
-  return replaceData(tree, found.value, next, stamp);
+  const replaced = replaceData(tree, found.value, next, stamp);
+  return replaced.ok ? ok({ ...replaced.value, appendedAt: before.length }) : replaced;
 }
 
 /** rename(2), except that a directory must be empty: pmxcfs refuses others (measured). */

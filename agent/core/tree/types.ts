@@ -156,6 +156,8 @@ export interface Change {
   readonly names: boolean;
   /** Created, changed and removed paths, without parents of which only the mtime changed. */
   readonly paths: readonly string[];
+  /** Only for an append, whose file is the one entry of `put`: the length of the file before it. */
+  readonly appendedAt?: number;
 }
 
 export const LIMITS = {

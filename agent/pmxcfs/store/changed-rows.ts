@@ -14,13 +14,24 @@ export interface ChangedRows {
   readonly place: readonly [number, number, number];
   /** Inodes. */
   readonly removed: readonly number[];
-  /** The columns of each changed entry, in the order of the table. The name is text, or its bytes. */
+  /**
+   * For each changed entry: the offset from which its data is given, and then its columns in the order of the table. The name is text,
+   * or its bytes. The offset is 0, except after appends to a large file.
+   */
   readonly entries: readonly Value[];
   /** Each changed session has its node, its number, its floor, the length of its list `done`, and that list. */
   readonly sessions: readonly number[];
 }
 
-export const ENTRY_COLUMNS = 9;
+export const ENTRY_COLUMNS = 10;
+/** A smaller file is written whole after an append, which takes no longer than a row of its own. */
+const LARGE_FILE_BYTES = 16 * 1024;
+
+/** The bytes of `node` before `start` are stored already. */
+interface ChangedEntry {
+  readonly node: TreeNode;
+  readonly start: number;
+}
 
 /** `run` has at least one operation. */
 export function changedRows(run: readonly OperationRecord[]): ChangedRows {
@@ -31,23 +42,27 @@ export function changedRows(run: readonly OperationRecord[]): ChangedRows {
   const entries: Value[] = [];
   const sessions: number[] = [];
   if (run.length === 1) {
-    for (const { node } of last.change.put) addEntry(entries, node);
+    for (const { node } of last.change.put) addEntry(entries, node, last.change.appendedAt ?? 0);
     addSession(sessions, last.session);
     return { kind: 'rows', place, removed: last.change.removed, entries, sessions };
   }
   const latest = latestOf(run);
-  for (const node of latest.put) addEntry(entries, node);
+  for (const { node, start } of latest.put) addEntry(entries, node, start);
   for (const session of latest.sessions) addSession(sessions, session);
   return { kind: 'rows', place, removed: latest.removed, entries, sessions };
 }
 
 export function entryColumns(node: TreeNode): Value[] {
   const columns: Value[] = [];
-  addEntry(columns, node);
+  addEntry(columns, node, 0);
   return columns;
 }
-function addEntry(columns: Value[], { data, inode, kind, mtimeS, name, parent, version, writer }: TreeNode): void {
-  columns.push(inode, parent, name, kind === 'directory' ? 1 : 0, mtimeS, version.epoch, version.index, writer, data);
+function addEntry(columns: Value[], node: TreeNode, storedBytes: number): void {
+  const { data, inode, kind, mtimeS, name, parent, version, writer } = node;
+  const start = storedBytes < LARGE_FILE_BYTES ? 0 : storedBytes;
+  columns.push(start, inode, parent, name, kind === 'directory' ? 1 : 0, mtimeS, version.epoch, version.index, writer);
+  // A copy, because a message to the thread would carry the whole buffer of a view.
+  columns.push(start === 0 ? data : data.slice(start));
 }
 function addSession(sessions: number[], { done, floor, node, session }: OperationRecord['session']): void {
   sessions.push(node, session, floor, done.length);
@@ -55,22 +70,25 @@ function addSession(sessions: number[], { done, floor, node, session }: Operatio
 }
 
 function latestOf(run: readonly OperationRecord[]): {
-  readonly put: readonly TreeNode[];
+  readonly put: readonly ChangedEntry[];
   readonly removed: readonly number[];
   readonly sessions: Iterable<OperationRecord['session']>;
 } {
-  const entries = new Map<number, TreeNode | null>();
+  const entries = new Map<number, ChangedEntry | null>();
   const sessions = new Map<number, OperationRecord['session']>();
   for (const { change, session } of run) {
     for (const inode of change.removed) entries.set(inode, null);
-    for (const { node } of change.put) entries.set(node.inode, node);
+    for (const { node } of change.put) {
+      const start = Math.min(change.appendedAt ?? 0, entries.get(node.inode)?.start ?? Infinity);
+      entries.set(node.inode, { node, start });
+    }
     sessions.set(session.node, session);
   }
-  const put: TreeNode[] = [];
+  const put: ChangedEntry[] = [];
   const removed: number[] = [];
-  for (const [inode, node] of entries) {
-    if (node === null) removed.push(inode);
-    else put.push(node);
+  for (const [inode, entry] of entries) {
+    if (entry === null) removed.push(inode);
+    else put.push(entry);
   }
   return { put, removed, sessions: sessions.values() };
 }

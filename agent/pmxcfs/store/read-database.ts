@@ -2,7 +2,8 @@
 import { DatabaseSync } from 'node:sqlite';
 import type { ClosedEpoch, ReplicaImage } from '../../core/replica/types.ts';
 import type { TreeNode } from '../../core/tree/types.ts';
-import { DATABASE_FORMAT, nodeOf, type EntryRow, type StateRow } from './store.ts';
+import { completeEntries } from './appended-rows.ts';
+import { isKnownFormat, nodeOf, type EntryRow, type StateRow } from './tables.ts';
 
 export type StoredTree = Pick<ReplicaImage, 'nodes' | 'nextInode' | 'version' | 'branch' | 'lineage' | 'localFrom'>;
 
@@ -14,14 +15,16 @@ const ROW_BYTES = 1024;
 export async function readDatabase(file: string): Promise<StoredTree> {
   using database = new DatabaseSync(file, { readOnly: true });
   const state = database.prepare('SELECT * FROM state').get() as StateRow | undefined;
-  if (state?.format !== DATABASE_FORMAT) throw new Error(`${file} is empty, or its format is not supported`);
+  if (state === undefined || !isKnownFormat(state.format))
+    throw new Error(`${file} is empty, or its format is not supported`);
+  const complete = completeEntries(database);
   const nodes: TreeNode[] = [];
   const statement = database.prepare('SELECT * FROM entry WHERE inode > ? ORDER BY inode');
   for (let isDone = false; !isDone; await new Promise((resolve) => setImmediate(resolve))) {
     let bytes = 0;
     isDone = true;
     for (const row of statement.iterate(nodes.at(-1)?.inode ?? 0)) {
-      const node = nodeOf(row as EntryRow);
+      const node = nodeOf(complete(row as EntryRow));
       nodes.push(node);
       bytes += Math.max(ROW_BYTES, node.data.length);
       isDone = bytes < STEP_BYTES;

@@ -30,7 +30,7 @@ import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { APPLICATION_ID } from '../../os/database-mark.ts';
 import { ownerOf } from '../../os/check-owner.ts';
 import { nodeId } from '../../core/totem/ids.ts';
-import { decodeName, encodeName } from '../../core/tree/names.ts';
+import { encodeName } from '../../core/tree/names.ts';
 import type { StoredProvenance } from '../../core/replica/provenance.ts';
 import {
   FRESH_IMAGE,
@@ -39,59 +39,32 @@ import {
   type SessionRow,
   type StoreRecord,
 } from '../../core/replica/types.ts';
-import type { TreeNode } from '../../core/tree/types.ts';
+import { completeEntries, mergeAppended } from './appended-rows.ts';
 import { copyLive, DATABASE } from './backups.ts';
 import { asideName } from './replaced-databases.ts';
 import { changedRows, ENTRY_COLUMNS, entryColumns, type ChangedRows, type OperationRecord } from './changed-rows.ts';
+import {
+  DATABASE_FORMAT,
+  FORGETFUL,
+  isKnownFormat,
+  nodeOf,
+  SCHEMA,
+  type EntryRow,
+  type SessionText,
+  type StateRow,
+} from './tables.ts';
 import { moveFile, syncDirectory, syncFile, syncLater } from '../../os/durable-file.ts';
 import { messageOf } from '../../core/result.ts';
 
 /** Exists beside the database while `pmxcfs restore` replaces it. */
 export const UNFINISHED_RESTORE = `${DATABASE}.restored.unfinished`;
-export const DATABASE_FORMAT = 1;
 /**
  * The length of SQLite's log with 1000 pages of 4 KiB. SQLite then copies them into the database, and the next commit overwrites the
  * beginning of the log (sqlite.org/pragma.html#pragma_wal_autocheckpoint).
  */
 const LOG_BYTES = 1000 * (4096 + 24) + 32;
-
-// shellcheck skip: This is SQL.
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS entry (
-    inode INTEGER PRIMARY KEY,
-    parent INTEGER NOT NULL,
-    name BLOB NOT NULL,
-    directory INTEGER NOT NULL,
-    mtime INTEGER NOT NULL,
-    epoch INTEGER NOT NULL,
-    position INTEGER NOT NULL,
-    writer INTEGER NOT NULL,
-    data BLOB NOT NULL
-  ) STRICT;
-  CREATE TABLE IF NOT EXISTS state (
-    only INTEGER PRIMARY KEY CHECK (only = 1),
-    format INTEGER NOT NULL,
-    epoch INTEGER NOT NULL,
-    position INTEGER NOT NULL,
-    branch TEXT NOT NULL,
-    promised INTEGER NOT NULL,
-    local_from INTEGER,
-    lineage TEXT NOT NULL,
-    next_inode INTEGER NOT NULL
-  ) STRICT;
-  CREATE TABLE IF NOT EXISTS session (
-    node INTEGER PRIMARY KEY,
-    session INTEGER NOT NULL,
-    floor INTEGER NOT NULL,
-    done TEXT NOT NULL
-  ) STRICT;
-  CREATE TABLE IF NOT EXISTS provenance (only INTEGER PRIMARY KEY CHECK (only = 1), json TEXT NOT NULL) STRICT;
-`;
-/**
- * With a row: writes that this node acknowledged may be missing (ReplicaImage). A separate table, so that it can be
- * added to any backup.
- */
-const FORGETFUL = 'CREATE TABLE IF NOT EXISTS forgetful (only INTEGER PRIMARY KEY CHECK (only = 1)) STRICT;';
+/** The appended rows are merged when there are this many, because each other change of a file searches them all. */
+const MAX_APPENDED_ROWS = 128;
 
 /** The file cannot be used as it is. The message says what to do. */
 export class StoreDamaged extends Error {
@@ -151,6 +124,9 @@ export class Store {
   readonly #database: DatabaseSync;
   readonly #put: StatementSync;
   readonly #remove: StatementSync;
+  readonly #append: StatementSync;
+  readonly #removeAppended: StatementSync;
+  readonly #setFormat: StatementSync;
   readonly #session: StatementSync;
   readonly #begin: StatementSync;
   readonly #place: StatementSync;
@@ -158,6 +134,8 @@ export class Store {
   readonly #commit: StatementSync;
   /** The descriptor of SQLite's log. */
   readonly #log: number;
+  /** The number of backups in progress. Their readers expect each file in one row. */
+  #backups = 0;
   #isClosed = false;
 
   /** Opens or creates `config.db`. Throws StoreDamaged, StoreHeld, DiskRefuses. */
@@ -202,6 +180,9 @@ export class Store {
     this.#database = database;
     this.#put = database.prepare('INSERT OR REPLACE INTO entry VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)');
     this.#remove = database.prepare('DELETE FROM entry WHERE inode = ?');
+    this.#append = database.prepare('INSERT INTO appended VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)');
+    this.#removeAppended = database.prepare('DELETE FROM appended WHERE inode = ?');
+    this.#setFormat = database.prepare('UPDATE state SET format = ?');
     this.#session = database.prepare('INSERT OR REPLACE INTO session VALUES (?, ?, ?, ?)');
     this.#begin = database.prepare("INSERT OR IGNORE INTO state VALUES (1, ?, 0, 0, '', 0, NULL, '[]', ?)");
     this.#place = database.prepare('UPDATE state SET epoch = ?, position = ?, next_inode = ?');
@@ -238,7 +219,7 @@ export class Store {
     const provenance = this.#database.prepare('SELECT json FROM provenance').get() as { json: string } | undefined;
     try {
       return {
-        nodes: entries.map(nodeOf),
+        nodes: entries.map(completeEntries(this.#database)).map(nodeOf),
         nextInode: state.next_inode,
         version: { epoch: state.epoch, index: state.position },
         branch: state.branch,
@@ -293,7 +274,7 @@ export class Store {
   }
 
   #rows({ entries, place: [epoch, position, nextInode], removed, sessions }: ChangedRows): void {
-    for (const inode of removed) this.#remove.run(inode);
+    for (const inode of removed) this.#removeEntry(inode);
     for (let at = 0; at < entries.length; at += ENTRY_COLUMNS) this.#entry(entries.slice(at, at + ENTRY_COLUMNS));
     for (let at = 0; at < sessions.length;) {
       const [node = 0, session = 0, floor = 0, length = 0] = sessions.slice(at, at + 4);
@@ -302,7 +283,7 @@ export class Store {
     }
     if (this.#place.run(epoch, position, nextInode).changes !== 0) return;
     // A new file has no row yet.
-    this.#begin.run(DATABASE_FORMAT, FRESH_IMAGE.nextInode);
+    this.#begin.run(DATABASE_FORMAT.plain, FRESH_IMAGE.nextInode);
     this.#place.run(epoch, position, nextInode);
   }
 
@@ -327,8 +308,10 @@ export class Store {
   }
 
   #adopt({ put, removed, rest }: Extract<StoreRecord, { kind: 'adopt' }>): void {
-    for (const inode of removed) this.#remove.run(inode);
+    for (const inode of removed) this.#removeEntry(inode);
     for (const node of put) this.#entry(entryColumns(node));
+    // The new row of `state` has the plain format.
+    mergeAppended(this.#database);
     this.#database.exec('DELETE FROM session; DELETE FROM state; DELETE FROM forgetful; DELETE FROM provenance;');
     if (rest.provenance !== undefined) this.#provenance(rest.provenance);
     for (const row of rest.sessions) this.#row(row);
@@ -340,13 +323,13 @@ export class Store {
 
   #set(columns: string, ...values: (string | number | null)[]): void {
     // A new file has no row yet.
-    this.#begin.run(DATABASE_FORMAT, FRESH_IMAGE.nextInode);
+    this.#begin.run(DATABASE_FORMAT.plain, FRESH_IMAGE.nextInode);
     this.#database.prepare(`UPDATE state SET ${columns}`).run(...values);
   }
 
   /** It has a table of its own, which older releases ignore, so the format stays the same. */
   #provenance(provenance: StoredProvenance): void {
-    this.#begin.run(DATABASE_FORMAT, FRESH_IMAGE.nextInode);
+    this.#begin.run(DATABASE_FORMAT.plain, FRESH_IMAGE.nextInode);
     this.#database.prepare('INSERT OR REPLACE INTO provenance VALUES (1, ?)').run(JSON.stringify(provenance));
   }
 
@@ -354,8 +337,21 @@ export class Store {
     this.#session.run(row.node, row.session, row.floor, JSON.stringify(row.done));
   }
 
-  #entry([inode = 0, parent = 0, name, ...rest]: ReturnType<typeof entryColumns>): void {
-    this.#put.run(inode, parent, typeof name === 'string' ? encodeName(name) : (name ?? ''), ...rest);
+  #entry([start = 0, inode = 0, parent = 0, name, ...rest]: ReturnType<typeof entryColumns>): void {
+    const nameBytes = typeof name === 'string' ? encodeName(name) : (name ?? '');
+    if (start === 0) {
+      this.#removeAppended.run(inode);
+      this.#put.run(inode, parent, nameBytes, ...rest);
+      return;
+    }
+    const { lastInsertRowid } = this.#append.run(inode, parent, nameBytes, ...rest, start);
+    this.#setFormat.run(DATABASE_FORMAT.withAppends);
+    if (lastInsertRowid >= MAX_APPENDED_ROWS || this.#backups > 0) mergeAppended(this.#database);
+  }
+
+  #removeEntry(inode: number): void {
+    this.#removeAppended.run(inode);
+    this.#remove.run(inode);
   }
 
   /** Makes a durable copy beside the database and returns its path. Commits wait for it. Throws DiskRefuses. */
@@ -382,7 +378,9 @@ export class Store {
   async backUp(file: string): Promise<void> {
     const unfinished = `${file}.unfinished`;
     rmSync(unfinished, { force: true });
+    this.#backups += 1;
     try {
+      mergeAppended(this.#database);
       await copyLive(this.#database, unfinished);
       chmodSync(unfinished, 0o600);
       await syncLater(unfinished);
@@ -390,6 +388,8 @@ export class Store {
     } catch (error) {
       rmSync(unfinished, { force: true });
       throw diskRefuses(file, error) ?? error;
+    } finally {
+      this.#backups -= 1;
     }
   }
 
@@ -397,6 +397,11 @@ export class Store {
     // A second call must not close the descriptor again: its number may belong to another file by then.
     if (this.#isClosed) return;
     this.#isClosed = true;
+    try {
+      mergeAppended(this.#database);
+    } catch {
+      // The disk is full or fails. The next start reads the appended rows as they are.
+    }
     closeQuietly(this.#database);
     closeSync(this.#log);
   }
@@ -445,9 +450,9 @@ export function markLostWrites(file: string): void {
 function refuseOtherFormat(database: DatabaseSync, file: string): void {
   const isNew = database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'state'").get() === undefined;
   const state = isNew ? undefined : database.prepare('SELECT format FROM state').get();
-  if (state === undefined || state['format'] === DATABASE_FORMAT) return;
+  if (state === undefined || isKnownFormat(state['format'])) return;
   throw new StoreDamaged(
-    `${file} has format ${String(state['format'])}, but this agent supports format ${DATABASE_FORMAT}. Nothing was changed. ` +
+    `${file} has format ${String(state['format'])}, but this agent supports formats up to ${DATABASE_FORMAT.withAppends}. Nothing was changed. ` +
       'Reinstall the newer agent, or restore a backup made before that agent was installed: pmxcfs restore --list',
   );
 }
@@ -460,47 +465,6 @@ function closeQuietly(database: DatabaseSync | null): void {
     // A failing disk must not keep the process from ending.
   }
 }
-
-export interface StateRow {
-  readonly format: number;
-  readonly epoch: number;
-  readonly position: number;
-  readonly branch: string;
-  readonly promised: number;
-  readonly local_from: number | null;
-  readonly lineage: string;
-  readonly next_inode: number;
-}
-
-type SessionText = {
-  readonly node: number;
-  readonly session: number;
-  readonly floor: number;
-  readonly done: string;
-};
-
-export type EntryRow = {
-  readonly inode: number;
-  readonly parent: number;
-  readonly name: Uint8Array;
-  readonly directory: number;
-  readonly mtime: number;
-  readonly epoch: number;
-  readonly position: number;
-  readonly writer: number;
-  readonly data: Uint8Array;
-};
-
-export const nodeOf = (row: EntryRow): TreeNode => ({
-  inode: row.inode,
-  kind: row.directory === 1 ? 'directory' : 'file',
-  parent: row.parent,
-  name: decodeName(row.name),
-  mtimeS: row.mtime,
-  version: { epoch: row.epoch, index: row.position },
-  writer: row.writer,
-  data: row.data,
-});
 
 export const DAMAGE_ADVICE =
   '. Run "pmxcfs check" for details. List the backups with "pmxcfs restore --list", and restore one with "pmxcfs restore FILE". A cluster node can resynchronize from the others instead: "pmxcfs restore --from-cluster".';

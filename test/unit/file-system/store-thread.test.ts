@@ -29,6 +29,7 @@ test('the thread stores small rows at once, large ones, and those that come afte
   for (let count = 0; count < 300; count += 1) await write(file(`nodes/${count % 7}`, Buffer.from(`text ${count}`)));
   await write(file('b\udcff ü', new Uint8Array([0, 255])), { kind: 'unlink', path: 'nodes/3' });
   await write(file('large', new Uint8Array(400_000).fill(7)));
+  await write({ kind: 'append', target: 'large', data: Buffer.from('end') });
   await write(file('after the large one', new Uint8Array()));
   await Promise.all([1, 2, 3].map((count) => write(file(`at once ${count}`, Buffer.from('z')))));
   await sleep(150);

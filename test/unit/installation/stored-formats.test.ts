@@ -97,11 +97,11 @@ describe('a database of a newer format', () => {
 
   test('is refused with both numbers and the way out, and stays as it is', () => {
     const database = new DatabaseSync(file);
-    database.exec('PRAGMA journal_mode = DELETE; UPDATE state SET format = 2; DROP TABLE forgetful');
+    database.exec('PRAGMA journal_mode = DELETE; UPDATE state SET format = 3; DROP TABLE forgetful');
     database.close();
     assert.throws(
       () => Store.open(directory),
-      /has format 2, but this agent supports format 1.*Reinstall the newer agent/,
+      /has format 3, but this agent supports formats up to 2.*Reinstall the newer agent/,
     );
     const after = new DatabaseSync(file);
     const tables = after.prepare("SELECT name FROM sqlite_schema WHERE name = 'forgetful'").all();
