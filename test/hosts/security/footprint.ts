@@ -1,6 +1,7 @@
 /** Compares the files of hosts before and after a procedure with the table on the manual's security page. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { MARK_DIRECTORY } from '../../../agent/core/read-host/observation/read-operation-mark.ts';
 import type { Host } from '../lab/host.ts';
 
 const PAGE = readFileSync(new URL('../../../agent/manual/security.md', import.meta.url), 'utf8');
@@ -74,7 +75,9 @@ export async function checkFootprint(
   assert.equal(rows.length > 0, procedure !== null, `the page has no row for ${procedure}`);
   const before = await listFiles(hosts);
   await work();
-  const wait = `for _ in $(seq ${TIMER_ENDS_S}); do [ -e /var/lib/ringmaster-trial ] || break; sleep 1; done`;
+  // The timer of a trial and the mark of an operation are removed a moment after the result.
+  const isBusy = `[ -e /var/lib/ringmaster-trial ] || [ -e ${MARK_DIRECTORY}/mark ]`;
+  const wait = `for _ in $(seq ${TIMER_ENDS_S}); do ${isBusy} || break; sleep 1; done`;
   await Promise.all(hosts.map((host) => host.runOnConsole(wait)));
   const after = await listFiles(hosts);
   const isIn = (patterns: readonly string[], file: string): boolean =>
