@@ -154,7 +154,8 @@ mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\nExecStartPre=/bin/sh /root/
     assert.match(plan.losses.join(' '), /The old CIB of hp3, which has resources, is removed/);
     const { error, result } = await finish(app.api.join(id, [idOf(hp3)]));
     assert.equal(error, null);
-    const [, unstandby = ''] = /hp3 stays in standby.* of power\. Then run: (.*)$/.exec(result) ?? assert.fail(result);
+    const [, unstandby = ''] =
+      /hp3 stays in standby.* of power, .*\. Then run: (.*)$/.exec(result) ?? assert.fail(result);
     await hp1.run(PACEMAKER_AT_REST);
     assert.deepEqual(await readStarts(), earlier);
     assert.match(await hp3.run('crm_mon -1'), /Node hp3: standby/);
