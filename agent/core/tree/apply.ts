@@ -4,6 +4,7 @@
  */
 import { err, ok, type Result } from '../result.ts';
 import { sameBytes } from '../totem/bytes.ts';
+import { extendBytes } from './extend-bytes.ts';
 import { guestOf, type Tree } from './tree.ts';
 import { isLockPath } from './locks.ts';
 import { splitPath } from './names.ts';
@@ -219,10 +220,7 @@ function append(tree: Tree, target: Target, data: Uint8Array, stamp: Stamp): Out
   const before = found.value.data;
   if (before.length + data.length > LIMITS.file) return err('EFBIG');
   if (data.length === 0) return ok(NOTHING);
-  const next = new Uint8Array(before.length + data.length);
-  next.set(before);
-  next.set(data, before.length);
-  const replaced = replaceData(tree, found.value, next, stamp);
+  const replaced = replaceData(tree, found.value, extendBytes(before, data), stamp);
   return replaced.ok ? ok({ ...replaced.value, appendedAt: before.length }) : replaced;
 }
 

@@ -161,7 +161,11 @@ export class HistoryRecorder {
 
   #keep(path: string, node: TreeNode, next: TreeNode | null, ended: Ended): void {
     // An empty file has nothing that could be brought back. Programs create files empty before they write to them.
-    if (node.data.length === 0 || (next !== null && Buffer.compare(node.data, next.data) === 0)) return;
+    if (
+      node.data.length === 0 ||
+      (next?.data.length === node.data.length && Buffer.compare(node.data, next.data) === 0)
+    )
+      return;
     // sed(1) and editors write a file under another name first: it goes on under its own.
     if (ended.end === 'renamed' && Math.abs(ended.endedMs - node.mtimeS * 1000) < TEMPORARY_MS) return;
     const leftOut = this.#allowance(path, ended.endedMs);

@@ -3,6 +3,7 @@
  * store's thread as lists of plain values, because it takes longer to copy the operations themselves (measured: 17 us, not 8 us).
  */
 import type { StoreRecord } from '../../core/replica/types.ts';
+import { LARGE_FILE_BYTES } from '../../core/tree/extend-bytes.ts';
 import type { TreeNode } from '../../core/tree/types.ts';
 
 export type OperationRecord = Extract<StoreRecord, { kind: 'operation' }>;
@@ -24,8 +25,6 @@ export interface ChangedRows {
 }
 
 export const ENTRY_COLUMNS = 10;
-/** A smaller file is written whole after an append, which takes no longer than a row of its own. */
-const LARGE_FILE_BYTES = 16 * 1024;
 
 /** The bytes of `node` before `start` are stored already. */
 interface ChangedEntry {
