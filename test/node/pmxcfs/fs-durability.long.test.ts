@@ -84,4 +84,26 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
       }
     }
   });
+
+  test('all nodes are killed at once during appends to a large file: all acknowledged lines are there', async () => {
+    const START = 10_000;
+    nodes.run('pve1', `seq ${START} > /etc/pve/long`);
+    const writer = nodes.begin(
+      'pve1',
+      `for i in $(seq ${START + 1} 99999); do echo $i >> /etc/pve/long || break; echo $i; done; exit 0`,
+    );
+    await until('the file has grown', 30_000, () => Number(nodes.run('pve2', 'wc -l < /etc/pve/long')) > START + 300);
+    for (const node of ['pve1', 'pve2', 'pve3']) nodes.begin(node, `kill -9 $(${PMXCFS})`);
+    const acknowledged = Number((await writer.ended).out.trim().split('\n').at(-1));
+    for (const node of ['pve1', 'pve2', 'pve3']) await until(`${node} serves`, 40_000, () => serves(node));
+    for (const node of ['pve1', 'pve2', 'pve3']) {
+      const lines = nodes.run(node, 'cat /etc/pve/long').trim().split('\n');
+      assert.ok(lines.length >= acknowledged, `${node} has ${lines.length} of ${acknowledged} lines`);
+      assert.equal(
+        lines.findIndex((line, at) => line !== `${at + 1}`),
+        -1,
+        node,
+      );
+    }
+  });
 });
