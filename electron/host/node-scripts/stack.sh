@@ -70,7 +70,12 @@ start_service() {
     systemctl reset-failed "$1" 2>/dev/null
     limited "$limit" systemctl start "$1"
   else # only: sysvinit
-    limited 60 service "$1" start >/dev/null 2>&1
+    # Debian's init script reports success and starts nothing while the same program runs, for example as "corosync -v".
+    for _ in 1 2 3; do
+      limited 60 service "$1" start >/dev/null 2>&1 || return
+      ! limited 5 service "$1" status >/dev/null 2>&1 || return 0
+      sleep 1
+    done
   fi
 }
 

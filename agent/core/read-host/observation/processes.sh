@@ -3,7 +3,7 @@
 
 for pid in $(pidof corosync "$@"); do
   read -r name 2>/dev/null < "/proc/$pid/comm" || continue
-  [ "$name" != corosync ] || tr '\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' || continue
+  [ "$name" != corosync ] || tr '\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -[tv]' || continue
   [ "$name" != pmxcfs ] || ! grep -qszxE -e '-[df]*l[df]*|--local' "/proc/$pid/cmdline" || echo "$local_pmxcfs"
   # The kernel keeps 15 characters of a name.
   case $name in corosync-qdevic) echo corosync-qdevice ;; *) echo "$name" ;; esac
