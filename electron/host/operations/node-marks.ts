@@ -26,6 +26,12 @@ interface MarkableHost {
   readonly ssh: Pick<SshConnection, 'exec'> | null;
 }
 
+interface Marked {
+  readonly clusterId: string;
+  /** The hosts that may have the mark, with their last request. A release must not overtake a renewal. */
+  readonly requests: Map<MarkableHost, Promise<unknown>>;
+}
+
 const RELEASE = { lease_s: 0, mark: '', replaces: '', ends_with_connection: 'no' };
 
 const formatScript = (values: typeof RELEASE & { readonly id: string }): string =>
@@ -45,8 +51,7 @@ async function ask({ ssh }: MarkableHost, script: string): Promise<OperationMark
 export class NodeMarks {
   readonly #listHosts: (clusterId: string) => readonly MarkableHost[];
   readonly #mayChange: (clusterId: string) => boolean;
-  /** The hosts that may have the mark of each operation, with their last request. A release must not overtake a renewal. */
-  readonly #marked = new Map<string, Map<MarkableHost, Promise<unknown>>>();
+  readonly #marked = new Map<string, Marked>();
 
   /** `listHosts` returns the hosts of a cluster in an order that is the same on every computer. */
   constructor(listHosts: (clusterId: string) => readonly MarkableHost[], mayChange = (_clusterId: string) => true) {
@@ -71,7 +76,7 @@ export class NodeMarks {
   ): Promise<OperationMark | null> {
     if (!this.#mayChange(clusterId)) return null;
     const isRenewal = this.#marked.has(mark.id);
-    const requests = this.#marked.getOrInsertComputed(mark.id, () => new Map());
+    const { requests } = this.#marked.getOrInsertComputed(mark.id, () => ({ clusterId, requests: new Map() }));
     const isStopping = mark.expects?.kind === 'shutdown' && mark.expects.phase === 'stopping';
     const values = {
       id: mark.id,
@@ -86,7 +91,7 @@ export class NodeMarks {
     };
     const hosts = this.#listHosts(clusterId).filter(({ ssh }) => ssh !== null);
     for (const group of isRenewal ? [hosts] : [hosts.slice(0, 1), hosts.slice(1)]) {
-      if (this.#marked.get(mark.id) !== requests) break;
+      if (this.#marked.get(mark.id)?.requests !== requests) break;
       const taking = group.map((host) => {
         const request = (requests.get(host) ?? Promise.resolve()).then(() => takeOn(host));
         requests.set(host, request);
@@ -100,10 +105,15 @@ export class NodeMarks {
 
   /** Never rejects. A mark that cannot be removed expires. */
   async release(id: string): Promise<void> {
-    const requests = [...(this.#marked.get(id) ?? [])];
+    const marked = this.#marked.get(id);
+    if (marked === undefined) return;
     this.#marked.delete(id);
+    // A node whose address has changed is another host now, and still has the mark.
+    const hosts = new Set([...marked.requests.keys(), ...this.#listHosts(marked.clusterId)]);
     const script = formatScript({ ...RELEASE, id });
-    const releasing = requests.map(([host, last]) => last.then(() => ask(host, script)));
+    const releasing = [...hosts].map((host) =>
+      Promise.resolve(marked.requests.get(host)).then(() => ask(host, script)),
+    );
     await withinOr(Promise.all(releasing), ANSWER_MS, null);
   }
 }

@@ -61,7 +61,7 @@ function openScene(t: TestContext) {
     return operations;
   };
   const listMarked = (): string[] => names.filter((name) => existsSync(join(root, name, 'mark')));
-  return { listMarked, open, root, setUptime };
+  return { connect, listMarked, open, root, setUptime };
 }
 
 /** Resolves to the refusal, or to null when the steps have begun. They never end. */
@@ -102,6 +102,23 @@ test('the mark is gone when the operation has ended, and so is its file', async 
     operations.views().map(({ outcome }) => outcome),
     ['done', 'failed'],
   );
+});
+
+test('the mark is removed from a node that the app reaches at a new address', async (t) => {
+  const { connect, listMarked } = openScene(t);
+  const old: { ssh: ReturnType<typeof connect> | null } = { ssh: connect('b') };
+  const hosts = [{ ssh: connect('a') }, old];
+  const marks = new NodeMarks(() => hosts);
+  await marks.take(
+    'prod',
+    { id: 'op1', kind: 'join', title: 'Join', author: 'ann', effects: [], nodes: [] },
+    () => false,
+  );
+  assert.deepEqual(listMarked(), ['a', 'b']);
+  old.ssh = null;
+  hosts[1] = { ssh: connect('b') };
+  await marks.release('op1');
+  assert.deepEqual(listMarked(), []);
 });
 
 test('the mark of a dead owner expires for others, and does not delay its own computer', async (t) => {
