@@ -220,8 +220,13 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     mkdirSync(hosts.path('pve1', 'etc/pve/nodes/pve3/qemu-server'), { recursive: true });
     mkdirSync(hosts.path('pve2', 'etc/pve/nodes/pve3/qemu-server'), { recursive: true });
     for (const name of NAMES) writeFileSync(hosts.path(name, 'etc/pve/nodes/pve3/qemu-server/100.conf'), '');
+    const vmlist = JSON.stringify({ version: 1, ids: { 100: { node: 'pve3', type: 'qemu', version: 1 } } });
+    for (const name of NAMES) writeFileSync(hosts.path(name, 'etc/pve/.vmlist'), vmlist);
     const plan = await on.app.api.planRemoval(on.cluster.id, [3]);
-    assert.match(plan?.warnings[0] ?? '', /guest 100 stays in \/etc\/pve\/nodes\/pve3/);
+    assert.match(
+      plan?.warnings[0] ?? '',
+      /^HA does not recover vm:100 from pve3\. After the removal, the Health panel/,
+    );
     const removal = await on.ended((await on.app.api.removeNodes(on.cluster.id, [3], false)).operation);
     assert.equal(removal.state, 'done', JSON.stringify(removal, null, 1));
     assert.match(
@@ -232,7 +237,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
     await until('a tree without pve3', 10_000, () => !readSharedConf().includes('pve3'));
     // The leftover guest would be a warning in the later tests.
-    for (const name of NAMES) rmSync(hosts.path(name, 'etc/pve/nodes/pve3/qemu-server/100.conf'), { force: true });
+    for (const file of ['nodes/pve3/qemu-server/100.conf', '.vmlist'])
+      for (const name of NAMES) rmSync(hosts.path(name, `etc/pve/${file}`), { force: true });
   });
 
   test('checking a join changes nothing on the new host; the join names the refusal of pvecm', async () => {
