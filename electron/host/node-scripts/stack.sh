@@ -76,6 +76,7 @@ start_service() {
       ! limited 5 service "$1" status >/dev/null 2>&1 || return 0
       sleep 1
     done
+    has_process "$1"
   fi
 }
 

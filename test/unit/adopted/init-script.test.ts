@@ -10,6 +10,7 @@ function start(skipped: number, fails = false): string {
 has_systemd() { false; }
 limited() { shift; "$@"; }
 sleep() { :; }
+has_process() { [ "$state" = running ]; }
 starts=0 state=stopped
 service() {
   [ "$2" = start ] || { [ "$state" = running ]; return; }
@@ -28,6 +29,8 @@ test('a start is repeated when "corosync -v" or "corosync -t" made the script sk
   assert.equal(start(1), '0 2 running');
   assert.equal(start(2), '0 3 running');
 });
+
+test('a start that is skipped three times is a failure', () => assert.equal(start(3), '1 3 stopped'));
 
 test('a start that fails is reported, also after a skipped one', () => {
   assert.equal(start(0, true), '1 1 stopped');
