@@ -83,7 +83,8 @@ export async function checkFootprint(
   const isIn = (patterns: readonly string[], file: string): boolean =>
     patterns.some((pattern) => matches(pattern, file.slice(file.indexOf(':') + 1)));
   // An app that an earlier test has killed leaves an expired mark, which the next change removes.
-  for (const file of before.keys()) if (isIn([MARK_DIRECTORY], file) && !after.has(file)) before.delete(file);
+  if (procedure !== null)
+    for (const file of before.keys()) if (isIn([MARK_DIRECTORY], file) && !after.has(file)) before.delete(file);
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (file) => before.get(file) !== after.get(file) && !isIn(WRITTEN_BY_OTHERS, file),
   );
