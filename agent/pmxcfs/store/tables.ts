@@ -11,30 +11,20 @@ export const DATABASE_FORMAT = { plain: 1, withAppends: 2 } as const;
 export const isKnownFormat = (format: unknown): boolean => Object.values<unknown>(DATABASE_FORMAT).includes(format);
 
 // shellcheck skip: This is SQL.
+const COLUMNS_OF_A_FILE = `
+    parent INTEGER NOT NULL,
+    name BLOB NOT NULL,
+    directory INTEGER NOT NULL,
+    mtime INTEGER NOT NULL,
+    epoch INTEGER NOT NULL,
+    position INTEGER NOT NULL,
+    writer INTEGER NOT NULL,
+    data BLOB NOT NULL`;
+
+// shellcheck skip: This is SQL.
 export const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS entry (
-    inode INTEGER PRIMARY KEY,
-    parent INTEGER NOT NULL,
-    name BLOB NOT NULL,
-    directory INTEGER NOT NULL,
-    mtime INTEGER NOT NULL,
-    epoch INTEGER NOT NULL,
-    position INTEGER NOT NULL,
-    writer INTEGER NOT NULL,
-    data BLOB NOT NULL
-  ) STRICT;
-  CREATE TABLE IF NOT EXISTS appended (
-    inode INTEGER NOT NULL,
-    parent INTEGER NOT NULL,
-    name BLOB NOT NULL,
-    directory INTEGER NOT NULL,
-    mtime INTEGER NOT NULL,
-    epoch INTEGER NOT NULL,
-    position INTEGER NOT NULL,
-    writer INTEGER NOT NULL,
-    data BLOB NOT NULL,
-    start INTEGER NOT NULL
-  ) STRICT;
+  CREATE TABLE IF NOT EXISTS entry (inode INTEGER PRIMARY KEY, ${COLUMNS_OF_A_FILE}) STRICT;
+  CREATE TABLE IF NOT EXISTS appended (inode INTEGER NOT NULL, ${COLUMNS_OF_A_FILE}, start INTEGER NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS state (
     only INTEGER PRIMARY KEY CHECK (only = 1),
     format INTEGER NOT NULL,
