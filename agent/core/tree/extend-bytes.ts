@@ -1,14 +1,14 @@
 /** Appends to the contents of a file without copying a large file each time. */
 
-/** A smaller file is copied and stored whole after an append, which is just as fast. */
+/** From this size on, an append copies and stores only the new bytes. Smaller files are cheap enough to write whole. */
 export const LARGE_FILE_BYTES = 16 * 1024;
-/** The size of a new buffer, relative to its contents. */
+/** A new buffer for a large file is this many times the size of the file, so that later appends fit into it. */
 const GROWTH = 1.25;
 
-/** The bytes in use in each buffer that has spare room. Those bytes never change, so earlier versions of the file can share them. */
+/** How many bytes of each buffer are filled. An append writes only after them, so earlier versions of the file can share the buffer. */
 const usedBytes = new WeakMap<ArrayBufferLike, number>();
 
-/** Returns `before` followed by `added`. Both stay as they are. */
+/** Returns `before` followed by `added`. Neither argument is changed. */
 export function extendBytes(before: Uint8Array, added: Uint8Array): Uint8Array {
   const length = before.length + added.length;
   const isLatest = before.byteOffset === 0 && usedBytes.get(before.buffer) === before.length;

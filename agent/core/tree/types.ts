@@ -156,7 +156,7 @@ export interface Change {
   readonly names: boolean;
   /** Created, changed and removed paths, without parents of which only the mtime changed. */
   readonly paths: readonly string[];
-  /** Only for an append, whose file is the one entry of `put`: the length of the file before it. */
+  /** Set only by an append: the offset at which the new bytes begin. `put` then contains just that file. */
   readonly appendedAt?: number;
 }
 

@@ -5,13 +5,13 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { DATABASE_FORMAT, type EntryRow } from './tables.ts';
 
-/** `start`: the offset of `data` in the file. */
+/** A row of the table `appended`. Its `data` belongs at the offset `start` of the file. */
 type AppendedRow = EntryRow & { readonly start: number };
 
 const hasAppended = (database: DatabaseSync): boolean =>
   database.prepare('SELECT format FROM state').get()?.['format'] === DATABASE_FORMAT.withAppends;
 
-/** Returns a function that adds its appended rows to a row of `entry`. That function throws when they do not fit together. */
+/** Returns a function that turns a row of `entry` into the whole file, with its appended bytes. It throws if some bytes are missing. */
 export function completeEntries(database: DatabaseSync): (entry: EntryRow) => EntryRow {
   const rows = hasAppended(database) ? database.prepare('SELECT * FROM appended ORDER BY rowid').all() : [];
   const byInode = Map.groupBy(rows as AppendedRow[], ({ inode }) => inode);
@@ -30,7 +30,7 @@ export function completeEntries(database: DatabaseSync): (entry: EntryRow) => En
   };
 }
 
-/** Returns the database to the plain format. No file changes by that, so the caller need not sync it. */
+/** Moves all appended bytes into `entry`, and sets format 1 again. A crash may undo this without loss, so it needs no sync. */
 export function mergeAppended(database: DatabaseSync): void {
   if (!hasAppended(database)) return;
   const entries = database.prepare('SELECT * FROM entry WHERE inode IN (SELECT inode FROM appended)').all();

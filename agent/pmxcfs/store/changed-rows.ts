@@ -16,8 +16,8 @@ export interface ChangedRows {
   /** Inodes. */
   readonly removed: readonly number[];
   /**
-   * For each changed entry: the offset from which its data is given, and then its columns in the order of the table. The name is text,
-   * or its bytes. The offset is 0, except after appends to a large file.
+   * Ten values for each changed entry: an offset, and then the nine columns of the table `entry`. The name is text, or its bytes.
+   * If the offset is 0, the last column is the whole file. Otherwise it has only the bytes that were appended at that offset.
    */
   readonly entries: readonly Value[];
   /** Each changed session has its node, its number, its floor, the length of its list `done`, and that list. */
@@ -26,7 +26,7 @@ export interface ChangedRows {
 
 export const ENTRY_COLUMNS = 10;
 
-/** The bytes of `node` before `start` are stored already. */
+/** A changed entry. The database already has its first `start` bytes, so only the rest must be written. */
 interface ChangedEntry {
   readonly node: TreeNode;
   readonly start: number;
@@ -60,7 +60,7 @@ function addEntry(columns: Value[], node: TreeNode, storedBytes: number): void {
   const { data, inode, kind, mtimeS, name, parent, version, writer } = node;
   const start = storedBytes < LARGE_FILE_BYTES ? 0 : storedBytes;
   columns.push(start, inode, parent, name, kind === 'directory' ? 1 : 0, mtimeS, version.epoch, version.index, writer);
-  // A copy, because a message to the thread would carry the whole buffer of a view.
+  // With subarray() instead of slice(), postMessage() would copy the whole file to the thread.
   columns.push(start === 0 ? data : data.slice(start));
 }
 function addSession(sessions: number[], { done, floor, node, session }: OperationRecord['session']): void {

@@ -63,7 +63,7 @@ export const UNFINISHED_RESTORE = `${DATABASE}.restored.unfinished`;
  * beginning of the log (sqlite.org/pragma.html#pragma_wal_autocheckpoint).
  */
 const LOG_BYTES = 1000 * (4096 + 24) + 32;
-/** The appended rows are merged when there are this many, because each other change of a file searches them all. */
+/** The table `appended` is merged at this many rows. It has no index, and every other write searches it. */
 const MAX_APPENDED_ROWS = 128;
 
 /** The file cannot be used as it is. The message says what to do. */
@@ -134,7 +134,7 @@ export class Store {
   readonly #commit: StatementSync;
   /** The descriptor of SQLite's log. */
   readonly #log: number;
-  /** The number of backups in progress. Their readers expect each file in one row. */
+  /** While a backup is in progress, appends are merged at once, because backup-contents.ts reads only the table `entry`. */
   #backups = 0;
   #isClosed = false;
 
@@ -310,7 +310,7 @@ export class Store {
   #adopt({ put, removed, rest }: Extract<StoreRecord, { kind: 'adopt' }>): void {
     for (const inode of removed) this.#removeEntry(inode);
     for (const node of put) this.#entry(entryColumns(node));
-    // The new row of `state` has the plain format.
+    // `state` is created again below with format 1, which allows no appended rows.
     mergeAppended(this.#database);
     this.#database.exec('DELETE FROM session; DELETE FROM state; DELETE FROM forgetful; DELETE FROM provenance;');
     if (rest.provenance !== undefined) this.#provenance(rest.provenance);

@@ -3,8 +3,8 @@ import { decodeName } from '../../core/tree/names.ts';
 import type { TreeNode } from '../../core/tree/types.ts';
 
 /**
- * `plain`: the table `entry` has all files. `withAppends`: some files may continue in the table `appended`. A database has the second
- * format only until these rows are merged (appended-rows.ts), so that an upgrade can be rolled back to an agent that knows only the first.
+ * The format versions of the database. In format 1, each file is one row of the table `entry`. In format 2, the end of a file may be in
+ * the table `appended`. The store returns to format 1 when it closes, so that an upgrade can be rolled back to an older agent.
  */
 export const DATABASE_FORMAT = { plain: 1, withAppends: 2 } as const;
 

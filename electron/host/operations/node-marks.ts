@@ -28,7 +28,7 @@ interface MarkableHost {
 
 interface Marked {
   readonly clusterId: string;
-  /** The hosts that may have the mark, with their last request. A release must not overtake a renewal. */
+  /** The last request sent to each host. The removal of the mark waits for it, because a late renewal would write the mark again. */
   readonly requests: Map<MarkableHost, Promise<unknown>>;
 }
 
@@ -108,7 +108,7 @@ export class NodeMarks {
     const marked = this.#marked.get(id);
     if (marked === undefined) return;
     this.#marked.delete(id);
-    // A node whose address has changed is another host now, and still has the mark.
+    // After an address change, a node has a new host object that is missing from `requests`, but it still has the mark.
     const hosts = new Set([...marked.requests.keys(), ...this.#listHosts(marked.clusterId)]);
     const script = formatScript({ ...RELEASE, id });
     const releasing = [...hosts].map((host) =>

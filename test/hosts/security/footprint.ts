@@ -75,7 +75,7 @@ export async function checkFootprint(
   assert.equal(rows.length > 0, procedure !== null, `the page has no row for ${procedure}`);
   const before = await listFiles(hosts);
   await work();
-  // The timer of a trial and the mark of an operation are removed a moment after the result.
+  // Wait for the clean-up: the files of the rollback timer and the operation's mark may outlast the end of `work`.
   const isBusy = `[ -e /var/lib/ringmaster-trial ] || [ -e ${MARK_DIRECTORY}/mark ]`;
   const wait = `for _ in $(seq ${TIMER_ENDS_S}); do ${isBusy} || break; sleep 1; done`;
   await Promise.all(hosts.map((host) => host.runOnConsole(wait)));

@@ -1,4 +1,4 @@
-/** The start of Corosync on a node without systemd. A shell function plays Debian's init script. */
+/** Tests start_service on a node without systemd. A shell function named `service` replaces Debian's init script. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Versions of a large file share their memory, and no append changes an earlier version. */
+/** Tests that extendBytes() rarely copies a large file, and never changes an array that it has returned before. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { extendBytes, LARGE_FILE_BYTES } from '../../../agent/core/tree/extend-bytes.ts';

@@ -31,7 +31,7 @@ const append = (target: string, fill: number): Operation => ({
   data: new Uint8Array(200).fill(fill),
 });
 
-/** A store with a large file that has been appended to. */
+/** Opens a new store, writes a file of this size, and appends 200 bytes to it. */
 function openAppended(bytes = LARGE): { directory: string; store: Store; tree: Tree } {
   const directory = fresh();
   const store = Store.open(directory);

@@ -51,7 +51,10 @@ export const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_contr
 /** The answer about the processes has this word too, if pmxcfs was started with -l. */
 export const LOCAL_PMXCFS = 'pmxcfs-local';
 
-/** A plan may be running `corosync -t` at the same moment, or another app `corosync -v`. One pidof finds all daemons, because each call reads all of /proc. */
+/**
+ * Lists the cluster daemons that are running. It ignores `corosync -t` and `corosync -v`, which the app runs to test a file or read the
+ * version. It calls pidof only once, because each call reads all of /proc.
+ */
 const PROCESSES = withValues(
   readScript('processes.sh', import.meta.url),
   { local_pmxcfs: LOCAL_PMXCFS },
